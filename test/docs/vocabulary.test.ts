@@ -66,7 +66,7 @@ describe('the vocabulary check', () => {
   it('finds no avoided word in the messages and descriptions of src', () => {
     // That file lists the words of other programs' logs.
     const files = projectFiles(/^src\/.*\.ts$/).filter(
-      (path) => !path.endsWith('quote/vocabulary.ts'),
+      (path) => !path.endsWith('quote/message-words.ts'),
     );
     expect(files.length).toBeGreaterThan(150);
     expect(

@@ -8,7 +8,6 @@ import type { IncidentInvestigation } from '../../../../api/incident-investigati
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { forbidsLogQuotes, type Marks } from '../../../../base/domain/cluster/marks.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
-import type { Disturbance, Quote } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import { hasQuote, withoutQuotes } from '../../../../base/domain/telemetry/quotation.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
@@ -45,25 +44,6 @@ export const withheldEvidence = (evidence: Evidence, withholds: Withholds): Evid
   const { workload } = evidence.subject;
   const isWithheld = workload !== null && hasQuote(evidence.summary) && withholds(workload);
   return isWithheld ? withoutQuotes(evidence) : evidence;
-};
-
-/** A caller's error may repeat its backend's, so one marked party withholds all quotes of its namespace in a fault. */
-export const withheldDisturbance = (fault: Disturbance, withholds: Withholds): Disturbance => {
-  const [first, ...others] = fault.suspects;
-  const workloads = [...fault.suspects, ...fault.victims].flatMap(
-    ({ party }) => party.workload ?? [],
-  );
-  const shown = <T extends Quote>(quote: T): T =>
-    hasQuote(quote.text) &&
-    workloads.some((each) => each.namespace === quote.namespace && withholds(each))
-      ? withoutQuotes(quote)
-      : quote;
-  const shownSuspect = (suspect: typeof first) => ({ ...suspect, signs: suspect.signs.map(shown) });
-  return {
-    ...fault,
-    suspects: [shownSuspect(first), ...others.map(shownSuspect)],
-    victims: fault.victims.map(shown),
-  };
 };
 
 /**

@@ -4,19 +4,39 @@
  * brings the change log up to date, because the ranking depends on what was edited.
  */
 
-import type { Disturbance } from '../../../../base/domain/diagnosis/disturbance.ts';
+import type { Disturbance, Quote } from '../../../../base/domain/diagnosis/disturbance.ts';
 import {
   beganAtMs,
   type Evidence,
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
-import { withheldDisturbance, withholdsIn } from '../../detect/investigate/withheld.ts';
+import { hasQuote, withoutQuotes } from '../../../../base/domain/telemetry/quotation.ts';
+import { type Withholds, withholdsIn } from '../../detect/investigate/withheld.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { ChangeTracker } from '../changes/tracker.ts';
 import { isOutage } from '../faults/outages.ts';
 
 const MAX_CALLERS = 48;
+
+/** A caller's error may repeat its backend's, so one marked party withholds all quotes of its namespace in a fault. */
+const withheldDisturbance = (fault: Disturbance, withholds: Withholds): Disturbance => {
+  const [first, ...others] = fault.suspects;
+  const workloads = [...fault.suspects, ...fault.victims].flatMap(
+    ({ party }) => party.workload ?? [],
+  );
+  const shown = <T extends Quote>(quote: T): T =>
+    hasQuote(quote.text) &&
+    workloads.some((each) => each.namespace === quote.namespace && withholds(each))
+      ? withoutQuotes(quote)
+      : quote;
+  const shownSuspect = (suspect: typeof first) => ({ ...suspect, signs: suspect.signs.map(shown) });
+  return {
+    ...fault,
+    suspects: [shownSuspect(first), ...others.map(shownSuspect)],
+    victims: fault.victims.map(shown),
+  };
+};
 
 export class RankingReader {
   readonly #ports: HealingPorts;

@@ -49,20 +49,20 @@ const DOCUMENT = /\.(?:pdf|docx?|xlsx?|csv|odt|jpe?g|png|gif|heic|webp|mp[34]|em
 const PACKAGE_MARKS = /^@|@v?\d+\.\d+\.\d+$/g;
 
 /** Keeps the names in the path of a program's file. Of any other file, only known words stay. */
-const filePath = (path: string, isOfProgram = false): string => {
+const filePath = (path: string, namesProgram = false): string => {
   const segments = path.split('/');
   const isCode = isProgramFile(path);
-  const hasNames = isOfProgram || isCode || PROGRAM_DIRECTORY.test(path);
+  const hasNames = namesProgram || isCode || PROGRAM_DIRECTORY.test(path);
   const usersIndex = segments.findIndex(
     (segment) => isPersonalNoun(segment) || USERS_DIRECTORY.test(segment),
   );
   const shownSegment = (segment: string, index: number): string => {
     const extension = DOCUMENT.exec(segment)?.[0];
     if (extension !== undefined) return DROPPED + extension;
-    const isOfUser =
+    const mayNameUser =
       usersIndex >= 0 &&
       (isCode ? index === usersIndex + 1 && index < segments.length - 1 : index > usersIndex);
-    const mayBeName = !isOfUser && (hasNames || (index === 3 && STATE_DIRECTORY.test(path)));
+    const mayBeName = !mayNameUser && (hasNames || (index === 3 && STATE_DIRECTORY.test(path)));
     return mayBeName && isIdentifier(segment.replace(PACKAGE_MARKS, ''))
       ? segment
       : knownSegment(segment, index, segments);
