@@ -9,7 +9,7 @@ import { CannedTransport, say } from '../unit/cli/canned-cluster.ts';
 const ROOT = join(import.meta.dirname, '../..');
 const RECORDING = join(ROOT, 'test/fixtures/concurrency/pg-holder');
 
-it('a backtest without objects would restart the lock holder, after an approval', async () => {
+it('a backtest without objects would restart the lock holder by itself', async () => {
   const { out } = await say(new CannedTransport([], []), [
     'backtest',
     '--output=json',
@@ -21,7 +21,7 @@ it('a backtest without objects would restart the lock holder, after an approval'
   const holder = phases.find(({ pod }: { pod?: string }) => pod !== undefined).pod;
   expect(incidents.map(({ target }) => target)).toEqual(['lab/deployment/api']);
   expect(actions).toMatchObject([
-    { action: 'restart', target: `lab/pod/${holder}`, needsApproval: true },
+    { action: 'restart', target: `lab/pod/${holder}`, needsApproval: false },
   ]);
   expect(blocked).toEqual([]);
 });
