@@ -70,8 +70,8 @@ rules:
     resources: [trackrecords/status]
     verbs: [patch]
   # Generated from src/operator/rbac.ts and the registered actions by `npm run gen`; do not edit.
-  # The checkpoint of baselines and open faults, written with server-side apply.
+  # The checkpoint of baselines, open faults and notified sources, written with server-side apply.
   - apiGroups: [""]
     resources: [configmaps]
-    resourceNames: [homeostat-checkpoint-0, homeostat-checkpoint-1, homeostat-checkpoint-2]
+    resourceNames: [homeostat-checkpoint-0, homeostat-checkpoint-1, homeostat-checkpoint-2, homeostat-unheard]
     verbs: [get, create, patch]
