@@ -180,7 +180,7 @@ const ofMessages = async () => {
     // The console shows Events as they are to those who may list them.
     console: server
       .all(EVENTS)
-      .filter(({ involvedObject }: Json) => !/^probe[6-8]/.test(involvedObject.name))
+      .filter((event: Json) => !PERSONAL.some((text) => event.message.endsWith(text)))
       .map((each: Json) => eventOf(each, Object({}), pods)),
     refusal: apiErrorFromStatus({ message }, 400).message,
   };

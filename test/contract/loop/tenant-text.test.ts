@@ -11,7 +11,8 @@ import { calmWorld } from '../../model/quorum-world.ts';
 import { ModelWorkload } from '../../model/workload.ts';
 
 /** Every text that a namespace sends has its word in it. */
-const WORDS = { shop: 'pumpkin', payroll: 'walnut' } as const;
+/** Words that a quote keeps. */
+const WORDS = { shop: 'voucher', payroll: 'invoice' } as const;
 type Namespace = keyof typeof WORDS;
 
 const POLICY = healingPolicySpecSchema.parse({
