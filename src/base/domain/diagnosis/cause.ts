@@ -21,6 +21,8 @@ export interface Cause {
   readonly release?: ReleaseEvidence | undefined;
   /** A feature flag changed just before the fault. */
   readonly followsFlag: boolean;
+  /** Errors in OTLP logs are among the signs that point to the party. */
+  readonly hasLoggedSign?: true;
   /** The classes of the party's own errors, and of those together with its callers' errors. None comes from a log. */
   readonly errors: Readonly<Record<'own' | 'withCallers', readonly ErrorClass[]>>;
   readonly victimUids: readonly string[];

@@ -31,6 +31,7 @@ export const causeIn = (namespace: string, unredacted: Disturbance): Cause => {
     isConfirmed: isSure(fault),
     onsetMs: fault.onsetMs,
     followsFlag: flag !== undefined,
+    ...(unredacted.suspects[0].signs.some(({ isLogged }) => isLogged) && { hasLoggedSign: true }),
     errors: {
       // `own` leaves out the errors of the callers. For a suspected release, it has the errors of that release.
       own: release ? (release.errors ?? []) : unloggedErrorsIn({ ...fault, victims: [] }),

@@ -39,6 +39,7 @@ export const basisOfPlan = (plan: Plan, diagnosed: Cause | null): Basis => {
     groups: [
       ...own.groups,
       ...(readsRequests ? REQUEST_GROUPS : []),
+      ...(readsRequests && cause?.hasLoggedSign ? (['logs'] as const) : []),
       ...(trial?.singledOutBy === 'CpuTime' ? (['resources'] as const) : []),
     ],
   };
