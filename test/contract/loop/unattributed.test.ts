@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { WAIVABLE_REASONS } from '../../../src/base/domain/reasons/approval.ts';
 import { badReplica } from '../../soak/backends/events.ts';
 import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
-import { badUpgrade } from '../../soak/edge/events.ts';
+import { badUpgrade, failingImage } from '../../soak/edge/events.ts';
 import { Operator } from '../../soak/operator.ts';
 import { play } from '../../soak/play.ts';
 import { type Choice, waiverEpisode } from '../../soak/waivers/draw.ts';
@@ -35,6 +35,16 @@ const ofEpisode = async (seed: number, choice: Choice): Promise<readonly Json[]>
   return (await play(episode)).recorder.records.map(({ object }) => object);
 };
 
+const withCpuLimit = ({ spec }: Json) =>
+  Object.assign(spec.template.spec.containers[0].resources.limits, { cpu: '1' });
+
+const FULL_CACHE = {
+  replicas: 1,
+  top: 0.95,
+  steps: [{ name: 'room', resize: { byPercent: 100 } }],
+  adjust: withCpuLimit,
+};
+
 const ofLeak = async (options: Json): Promise<readonly Json[]> => {
   const { stage } = await leakStage({ approves: false, ...options });
   return (await stage.run(600, () => stage.action)).records;
@@ -44,6 +54,7 @@ const ofLeak = async (options: Json): Promise<readonly Json[]> => {
 const withRule = async (step: object, isDone: (stage: RevertStage) => unknown) => {
   const { stage } = await RuleStage.of([step], {
     others: ['front'],
+    adjust: withCpuLimit,
     policy: { triggers: [{ name: 'stuck', errorRate: {} }] },
   });
   const traffic = await withTraffic(stage);
@@ -61,18 +72,14 @@ describe.each([
   ['an unattributed sender', true],
 ])('on the telemetry of %s', (_, asks) => {
   it.each<[action: string, about: string, records: () => Promise<readonly Json[]>]>([
-    ['rollback', 'a bad release', () => ofEpisode(15, [badUpgrade, 'failing-image'])],
+    ['rollback', 'a bad release', () => ofEpisode(15, [failingImage, ''])],
     ['revert', 'waivers', () => ofEpisode(4, [badUpgrade, 'failing-setting'])],
     ['restartWorkload', 'a waiver', () => ofEpisode(12, [badReplica, 'frozen'])],
     ['restart', 'a leak', () => ofLeak({})],
-    [
-      'resize',
-      'a full cache',
-      () => ofLeak({ top: 0.95, steps: [{ name: 'room', resize: { byPercent: 100 } }] }),
-    ],
+    ['resize', 'a full cache', () => ofLeak(FULL_CACHE)],
     ['runbook', 'a rule', () => ofRule(RUNBOOK)],
     ['restartWorkload', 'a rule', () => ofRule(RESTART)],
-    ['raiseLimit', 'a rule', () => ofRule({ ...RULE, raiseLimit: { maxMemory: '1Gi' } })],
+    ['raiseLimit', 'a rule', () => ofRule({ ...RULE, raiseLimit: { maxCpu: '2' } })],
   ])(`%s for %s ${asks ? 'asks' : 'runs alone'}`, async (action, _about, records) => {
     if (asks) hideSenders();
     const all = await records();
@@ -126,8 +133,7 @@ describe('beside unattributed spans', () => {
     const { stage } = await leakStage({
       others: ['front'],
       samples: null,
-      top: 0.95,
-      steps: [{ name: 'room', resize: { byPercent: 100 } }],
+      ...FULL_CACHE,
     });
     const { telemetry } = stage;
     await withTraffic(stage);
