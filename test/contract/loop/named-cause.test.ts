@@ -77,7 +77,7 @@ it("does not stop the only pod for a session's error while it still serves", asy
 it('suspects dead connections if calls to an unknown address hang', async () => {
   const { stage, faults, shares } = await backendStage({ policy });
   faults['web'] = () => 'ERROR Post "http://192.0.2.7:8443/token": context canceled';
-  shares['web'] = () => 0.25;
+  shares['web'] = () => 0.4;
   await stage.run(200, () => stage.records.length > 0);
   expect(stage.records).toMatchObject([
     { spec: { workload: { name: 'web' }, trial: { suspicion: 'StaleConnection' } } },

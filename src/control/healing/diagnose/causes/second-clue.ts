@@ -9,14 +9,16 @@ import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import type { Clue, ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import { type Evidence, isLogText } from '../../../../base/domain/evidence/evidence.ts';
 import { isReportOfStore } from '../../detect/investigate/store-errors.ts';
-import type { Leads } from '../model.ts';
+import type { Fault, Leads } from '../model.ts';
 import { isNearOnset } from './backends.ts';
+import { ONLY_LOGS } from './leads.ts';
+import { withFirst } from './surroundings.ts';
 
 /** From this share on, failed requests are not put down to one client. */
 const MANY_ERRORS = 0.3;
 
 /** Returns whether one client can cause a symptom. */
-export const isWithinReach = (symptom: Evidence, minShare = MANY_ERRORS): boolean => {
+const isWithinReach = (symptom: Evidence, minShare = MANY_ERRORS): boolean => {
   if (symptom.outage) return symptom.outage.shift !== undefined;
   return (symptom.measures['errorShare'] ?? 1) < minShare || isLogText(symptom);
 };
@@ -72,4 +74,14 @@ export const hasSecondClue = (leads: Leads, server: WorkloadRef, error?: ErrorCl
     (error !== undefined && isBeyondClients(error, leads)) ||
     clues.some((clue) => showsFaultOf(clue, server, leads))
   );
+};
+
+/** While few requests fail, a log neither confirms a cause nor singles out a pod. A trigger on a log is the user's choice. */
+export const doubtLoggedCause = (fault: Fault): Fault => {
+  const { disturbance, symptoms } = fault;
+  if (!disturbance?.suspects[0].isOnlyLogged || disturbance.suspects[0].kind !== 'Code')
+    return fault;
+  if (symptoms.every(isLogText) || !symptoms.every((each) => isWithinReach(each))) return fault;
+  const doubt = disturbance.doubt ?? ONLY_LOGS;
+  return { symptoms, disturbance: { ...withFirst(disturbance, { podUid: null }), doubt } };
 };

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Three steps of pass.ts. `groupSymptoms` puts each firing symptom into exactly one fault, by the ranking and by the
- * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures,
- * and `doubtLoggedCause` a cause that a client may have made up.
+ * Two steps of pass.ts. `groupSymptoms` puts each firing symptom into exactly one fault, by the ranking and by the
+ * outages that Kubernetes reports. `doubtSlightDelay` then withdraws a delay that cannot explain failures.
  */
 
 import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
@@ -18,12 +17,8 @@ import {
   AFTERMATH_MS,
   beganAtMs,
   type Evidence,
-  isLogText,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
-import { ONLY_LOGS } from '../causes/leads.ts';
-import { isWithinReach } from '../causes/second-clue.ts';
-import { withFirst } from '../causes/surroundings.ts';
 import type { Fault } from '../model.ts';
 import { blockersOf, detectsFailures, isFinding } from './cases.ts';
 import { isOutage, placeOf, withOutages } from './outages.ts';
@@ -138,14 +133,4 @@ export const doubtSlightDelay = (fault: Fault): Fault => {
   if (!isJitter && !symptoms.some((each) => isTooSlight(disturbance, each))) return fault;
   const doubt = 'the delay is too short to explain the failures';
   return { symptoms, disturbance: { ...disturbance, doubt } };
-};
-
-/** While few requests fail, a log neither confirms a cause nor singles out a pod. A trigger on a log is the user's choice. */
-export const doubtLoggedCause = (fault: Fault): Fault => {
-  const { disturbance, symptoms } = fault;
-  if (!disturbance?.suspects[0].isOnlyLogged || disturbance.suspects[0].kind !== 'Code')
-    return fault;
-  if (symptoms.every(isLogText) || !symptoms.every((each) => isWithinReach(each))) return fault;
-  const doubt = disturbance.doubt ?? ONLY_LOGS;
-  return { symptoms, disturbance: { ...withFirst(disturbance, { podUid: null }), doubt } };
 };

@@ -16,9 +16,9 @@ import {
   awaitsCpu,
   checkBackends,
 } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
+import { doubtLoggedCause } from '../../../../../../src/control/healing/diagnose/causes/second-clue.ts';
 import { NO_CLUES } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
 import { separateUnlinked } from '../../../../../../src/control/healing/diagnose/causes/unlinked.ts';
-import { doubtLoggedCause } from '../../../../../../src/control/healing/diagnose/faults/group-symptoms.ts';
 import type { Surroundings } from '../../../../../../src/control/healing/diagnose/model.ts';
 import { decideCause } from '../../../../../../src/control/healing/diagnose/pass.ts';
 import {
