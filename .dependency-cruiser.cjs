@@ -356,7 +356,7 @@ module.exports = {
       name: 'cel-only-in-expression',
       severity: 'error',
       from: { path: '^src/', pathNot: '^src/control/expression/' },
-      to: { path: '(^|/)@bufbuild/' },
+      to: { path: '(^|/)@bufbuild/(?!re2/)' },
     },
     {
       name: 'page-knows-only-the-model',
