@@ -44,8 +44,9 @@ const CONTINUATION =
   /^(?:\s|[}\]]|Caused by:|During handling of|The above exception|Stack trace:|Emitted '\w+' event |\[(?:SQL|parameters|signal)|\(Background on|LINE \d+:|\*\* \()/;
 /** The lines that Python writes between the tracebacks of chained exceptions. */
 const CHAINED = /^(?:During handling of|The above exception)/;
-/** The extra lines of a PostgreSQL error. Each repeats the log prefix, so it looks like a new record. */
-const ADDITION = /(?:^|\s)(DETAIL|HINT|CONTEXT|STATEMENT|QUERY): {2}/;
+/** The extra lines of a PostgreSQL error. Each repeats the log prefix, so it looks like a new record. A driver may join them to the error's line. */
+const ADDITION =
+  /(?:^|\s)(DETAIL|HINT|CONTEXT|STATEMENT|QUERY): {2}(?<!(?:ERROR|FATAL|PANIC): {2}.{0,500})/;
 /** Lines that continue a record with a statement, its values, or a property of a Node.js error. */
 const DATA =
   /^(?:\[(?:SQL|parameters)|LINE \d|\(Background)|^\s+(?!message|code)\[?[a-z]\w*\]?: (?:['"[{\d-]|undefined|null|true|false)/;

@@ -63,7 +63,8 @@ const TEXT_BEFORE = new RegExp(
   String.raw`(?:\b|_)(?:(?:${TEXT_LABELS}): ?|(?:${TEXT_LABELS}|${FIELD_LABELS}) ?= ?|(?:${SEARCH_PHRASES}) )$`,
   'i',
 );
-const FIELD_BEFORE = new RegExp(String.raw`(?:\b|_)(?:${FIELD_LABELS}): ?$`, 'i');
+/** After `Err`, Rust prints an error. */
+const FIELD_BEFORE = new RegExp(String.raw`(?:\b|_)(?<!Err. )(?:${FIELD_LABELS}): ?$`, 'i');
 /** The label is the object of a step that has failed, so an error may follow: `cannot save comment: `. */
 const STEP_BEFORE = /\b(?:(?:to|not|cannot|can't) \w+|\w+ing|invalid)(?: the)? \w+: $/i;
 

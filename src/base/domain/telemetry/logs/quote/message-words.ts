@@ -35,7 +35,7 @@ export const MESSAGE_WORDS: ReadonlySet<string> = new Set(
   contract control conversion convert converter cookie coordinate coordinator copy core coroutine correct corresponding
   corruption cors cost couchdb counter country coupon courier course cover coverage cpu crash crc crd creation credential credit
   cri crit critical cron cross crypto csi csrf css csv ctx cuda curl currency current cursor curve custom customer cvv cwd cycle
-  daemon daemonset dangerous dangling dapr dashboard dataset datasource date datetime day db dbname ddl dead deadline deadlock
+  daemon daily daemonset dangerous dangling dapr dashboard dataset datasource date datetime day db dbname ddl dead deadline deadlock
   deal debit debug debugger decimal decision declaration declare decline decoder decommission decompress decrease deduplicate
   deep default defer define definite definition deflate degrade del delay delegate delete delimiter deliver deliverable delivery
   delta demand deno deny depend dependence dependency dependent deploy deployment deposit deprecated depth dereference derive

@@ -105,8 +105,12 @@ const DOCUMENT_NAME =
 /** Java appends the input to the name of the type. */
 const ENUM_VALUE = /(No enum constant [\w.$]{1,200}\.)\S+/;
 
+/** Python prints a command as a list in quotes, which has quotes of its own. */
+const ARGUMENT_LIST = /\bCommand '\[('[^']{1,200}').{0,1000}\]'/;
+
 const withoutEcho = (text: string): string =>
   text
+    .replace(ARGUMENT_LIST, `Command $1 ${DROPPED}`)
     .replace(DOCUMENT_NAME, `$1$2${DROPPED}`)
     .replace(ENUM_VALUE, `$1${DROPPED}`)
     .replace(ECHO, (whole, phrase: string) => {

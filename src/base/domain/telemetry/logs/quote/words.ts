@@ -71,9 +71,9 @@ export const isCode = (name: string): boolean => {
   return isJoined && isKnownWord(last) && !wordsIn(name).every(isAmbiguous);
 };
 
-/** `250ms`, `512Mi`, `80%`, `1m30.5s` */
+/** `250ms`, `512Mi`, `80%`, `1m30.5s`. A long number with one letter may be an id with its check letter. */
 const AMOUNT =
-  /^\d{1,12}(?:\.\d{1,9})?(?:[nuµm]?s|[mhd]|[KMGT]i?B?|[kmg]b|%)$|^(?:\d{1,3}[hm]){1,2}[\d.]{1,12}s$/;
+  /^(?!\d{6,}[A-Za-z]$)\d{1,12}(?:\.\d{1,9})?(?:[nuµm]?s|[mhd]|[KMGT]i?B?|[kmg]b|%)$|^(?:\d{1,3}[hm]){1,2}[\d.]{1,12}s$/;
 const UNIT_AFTER =
   /^ ?(?:ms|millis\w*|seconds?|secs?|minutes?|bytes?|[KMG]i?B|rows|connections|attempts|retries|times|tokens)\b/i;
 const VERSION =
@@ -92,7 +92,8 @@ export const isVersion = (word: string, { before, isAboutVersion }: Context): bo
 /** Text before a number that makes it a code, a port or a position: `status=`, `port `, `main.go:`. */
 const CODE_BEFORE =
   /(?:\b(?:port|code|status|statuscode|errno|errcode|error|err|sqlstate|state|line|column|signal|exit|pid|process|http|position|returned)\W{0,3}|[\w\]]:)$/i;
-const LIMIT_BEFORE = /\b(?:limit|max|maximum|size|length|capacity|than)(?: is| of)?\W{1,3}$/i;
+const LIMIT_BEFORE =
+  /\b(?:limit|max|maximum|size|length|capacity|than|at least|at most)(?: is| of)?\W{1,3}$/i;
 const MAX_DIGITS = { code: 5, limit: 10 } as const;
 
 const isCodeOrLimit = (digits: string, { before, after }: Context): boolean => {

@@ -147,3 +147,31 @@ it.each(['(', '=(', '{"', '"a" ', "'", '\\', '1 ', '1:', 'a.', 'aB', '/a', 'a://
     expect(withoutData(piece.repeat(20_000))).toBeTypeOf('string');
   },
 );
+
+it.each([
+  ['ERROR invoice rejected: unknown 48291736K', 'invoice rejected', '48291736'],
+  [
+    'ERROR heap of 65536K is too small, use at least 262144',
+    '65536K is too small, use at least 262144',
+    '*',
+  ],
+  [
+    'ERROR:  duplicate key value DETAIL:  Key (email)=(mara@example.org) already exists.',
+    'duplicate key value',
+    'mara',
+  ],
+  [
+    "CalledProcessError: Command '['pg_dump', 'okafor']' returned non-zero exit status 2.",
+    "'pg_dump' * returned non-zero exit status 2",
+    'okafor',
+  ],
+  [
+    'called `Result::unwrap()` on an `Err` value: SignatureMismatch { user: "mara" }',
+    'SignatureMismatch',
+    'mara',
+  ],
+])('keeps the error of %s, and not its data', (line, error, data) => {
+  const quote = loggedErrors(line, 'error')[0]?.quote;
+  expect(quote).toContain(error);
+  expect(quote).not.toContain(data);
+});
