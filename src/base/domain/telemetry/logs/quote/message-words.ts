@@ -87,7 +87,7 @@ export const MESSAGE_WORDS: ReadonlySet<string> = new Set(
   moment mongo mongodb mongoose monitor monolog month more most mount move movie mp mqtt ms msec msg msgpack much multi
   multibyte multicast multipart multiple multiply mustn't mutable mutation mutex mutually mx mysql n namespace nan native nats
   natural navigation nccl near nearest necessary negative negotiate negotiation neo nest net netty new newer newest newline
-  newsletter next nextcloud nfs nginx noauth nobody node nodejs nodename nomad nonce nonexistent nonzero normal normalize note
+  newsletter next nextcloud nfs nginx noauth nobody node nodejs nodename nomad non nonce nonexistent nonzero normal normalize note
   nothing notice notification notify npgsql npm nul nullable number numeric numerous numpy nuxt nvidia nxdomain obj object
   observe obsolete obtain occupy occur occurred oci ocr octal octet odbc offer offline offset often oid old older oldest omit
   onboarding ongoing online oom oops op opaque opcode openai openid opensearch openssl operand operate operation operational
