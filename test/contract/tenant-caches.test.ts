@@ -13,7 +13,7 @@ import { VirtualClock } from '../../src/offline/simulate/virtual-clock.ts';
 import { bodyOf, type Item, line, span } from '../bench/rca/stage.ts';
 import { ofLength } from '../length.ts';
 
-const WORDS = { payroll: 'walnut', shop: 'pumpkin' } as const;
+const WORDS = { payroll: 'invoice', shop: 'voucher' } as const;
 type Namespace = keyof typeof WORDS;
 const NAMESPACES = Object.keys(WORDS) as Namespace[];
 
@@ -204,8 +204,8 @@ const start = () => {
 };
 
 const expectOwnTextOnly = (shown: Readonly<Record<Namespace, string>>): void => {
-  const wordsIn = (text: string) => [...new Set(text.toLowerCase().match(/walnut|pumpkin/g))];
-  expect(NAMESPACES.map((each) => wordsIn(shown[each]))).toEqual([['walnut'], ['pumpkin']]);
+  const wordsIn = (text: string) => [...new Set(text.toLowerCase().match(/invoice|voucher/g))];
+  expect(NAMESPACES.map((each) => wordsIn(shown[each]))).toEqual([['invoice'], ['voucher']]);
 };
 
 /** Each text alone is marked once, beside a statement that only the name of its span describes. */
