@@ -4,8 +4,8 @@ import type { Export } from '../telemetry/collector.ts';
 import { ROUTES } from '../telemetry/histograms.ts';
 import { type Attributes, Writer } from '../telemetry/protobuf.ts';
 
-/** Its namespace, and a word in every text of its own. */
-export const NEIGHBOR = 'walnut';
+/** Its namespace, and a word in every text of its own, which a quote keeps. */
+export const NEIGHBOR = 'wallet';
 
 const KIND = { server: 2, client: 3 } as const;
 const BACKENDS: readonly (readonly [name: string, attributes: Attributes])[] = [
