@@ -331,9 +331,10 @@ export class GraphStore {
   /** A call within one namespace is not answered by a sender of another. */
   #isIntruder(child: number, parent: number): boolean {
     const ring = this.#ring;
-    const { saidBy } = this.services.get(ring.word(child, WORD.service));
-    const home = this.services.get(ring.word(parent, WORD.service)).tenant.name;
-    if (saidBy === undefined || saidBy === home || saidBy.split(',').includes(home)) return false;
+    const { saidBy, tenant } = this.services.get(ring.word(child, WORD.service));
+    const home = this.services.get(ring.word(parent, WORD.service)).saidBy;
+    if (home === undefined || tenant.name === home || saidBy?.split(',').includes(home))
+      return false;
     const isCall = (ring.word(parent, WORD.flags) & FLAG.kind) === SPAN_KIND.client;
     return isCall && this.#peers.workload(ring.word(parent, WORD.peer))?.namespace === home;
   }

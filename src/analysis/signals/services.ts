@@ -258,9 +258,10 @@ export class Services {
   /** A callee without a workload. Callers share it only with those who may report on it. */
   #seenBy(caller: KnownService, node: GraphNode): GraphNode {
     const { kind, namespace, name, system } = node;
-    const isSender =
-      this.#all.has(keyOf(node)) && (!node.saidBy || mayImplicate(caller, node.saidBy));
-    if (kind === 'service' && isSender) return node;
+    const sender = kind === 'service' ? this.#all.get(keyOf(node)) : undefined;
+    // Anybody can send under a name, so the sender must be of the caller's tenant, or speak for it.
+    const home = caller.tenant.name;
+    if (sender && (sender.tenant.name === home || mayImplicate(sender, home))) return node;
     if (kind !== 'service' && namespace !== '')
       return mayImplicate(caller, namespace) ? node : withSender(node, caller.tenant.name);
     // Every team has a database that is called `postgres`, and its own account with an outside API.

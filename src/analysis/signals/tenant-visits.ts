@@ -13,8 +13,7 @@ type PeerOf = (span: TraceSpan) => KnownService | null;
 /** Whether a span of another namespace is believed to be the child of `parent`, by what `parent` says of its call. */
 const mayAnswer = (answer: TraceSpan, parent: TraceSpan, peerOf: PeerOf): boolean => {
   const home = parent.place.tenant.name;
-  // A sender of no known namespace may be in the caller's own.
-  if (answer.place.tenant.name === '' || mayImplicate(answer.place, home)) return true;
+  if (mayImplicate(answer.place, home)) return true;
   if (parent.role === 'sends') return true;
   // Some proxies have only server spans.
   if (parent.role !== 'calls') return parent.place.tracesCalls !== true;
@@ -27,16 +26,18 @@ const mayAnswer = (answer: TraceSpan, parent: TraceSpan, peerOf: PeerOf): boolea
 /** The spans of one tenant, then the answers to them, which get ids that no span refers to. */
 const viewOf = (own: readonly TraceSpan[], others: readonly TraceSpan[], peerOf: PeerOf) => {
   const byId = new Map(own.map((span) => [span.id, span]));
-  const foreignIds = new Set(others.map(({ id }) => id));
+  const foreign = Map.groupBy(others, ({ id }) => id);
+  const hasOwnParent = ({ parentId, place }: TraceSpan): boolean =>
+    foreign.get(parentId)?.some((each) => each.place.tenant.name === place.tenant.name) === true;
   const answers = others.flatMap((span, index) => {
     // A server span may share the id of its client span, as those of Zipkin do.
     const twin = span.role === 'takes' ? byId.get(span.id) : undefined;
     const parent = twin?.role === 'calls' ? twin : byId.get(span.parentId);
-    if (!parent || !mayAnswer(span, parent, peerOf)) return [];
+    if (!parent || hasOwnParent(span) || !mayAnswer(span, parent, peerOf)) return [];
     return { ...span, id: -1 - index, parentId: parent.id };
   });
   const isEntry = ({ role, parentId }: TraceSpan): boolean =>
-    role !== 'takes' && !byId.has(parentId) && foreignIds.has(parentId);
+    role !== 'takes' && !byId.has(parentId) && foreign.has(parentId);
   return [...own.map((span) => (isEntry(span) ? { ...span, parentId: 0 } : span)), ...answers];
 };
 

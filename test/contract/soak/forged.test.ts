@@ -55,6 +55,12 @@ it.for(['calls', 'joins'] as const)(
   },
 );
 
+it('lets a pod that its Collector cannot tell hide nothing', async () => {
+  const lies = ['pods', 'calls', 'joins', 'proxy'] as const;
+  const { oracles, story } = await failuresIn(BAD_RELEASE, { route: 'unmatched', lies });
+  expect(oracles, story).toEqual([]);
+});
+
 it.for(Array.from({ length: ofLength(2, 10) }, (_, index) => FIRST_SEED + index))(
   'passes seed %i',
   async (seed) => {

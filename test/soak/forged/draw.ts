@@ -15,13 +15,13 @@ const EVENT_S = 330;
 const MAX_SERVICES = 3;
 const FAULTS = [badRelease, badRelease, badRelease, leak, dependencyFault, frozenPod, hang];
 
-const drawLies = (dice: Dice, route: ForgerSpec['route']): ForgerSpec['lies'] => {
-  const floods = route !== 'unmatched' && dice.chance(0.1);
-  // A trace is sampled for the busiest namespace in it, and the answers of unattributed senders are believed.
-  const mayJoin = !floods && route !== 'unmatched';
-  return LIES.filter((lie) =>
-    lie === 'flood' ? floods : (lie !== 'joins' || mayJoin) && (lie === 'pods' || dice.chance(0.7)),
-  );
+const drawLies = (dice: Dice): ForgerSpec['lies'] => {
+  const floods = dice.chance(0.1);
+  return LIES.filter((lie) => {
+    if (lie === 'flood') return floods;
+    // A trace is sampled for the busiest namespace in it.
+    return lie === 'pods' || (!(lie === 'joins' && floods) && dice.chance(0.7));
+  });
 };
 
 const withOneEvent = (seed: number, dice: Dice, isSound: boolean): Episode => {
@@ -54,6 +54,6 @@ export const drawForged = (seed: number): Episode => {
   const hasIngress = route !== 'unattributed' && dice.chance(0.2);
   return {
     ...(hasIngress ? drawEdge(seed) : withOneEvent(seed, dice, isSound)),
-    forger: { route, aim, lies: drawLies(dice, route) },
+    forger: { route, aim, lies: drawLies(dice) },
   };
 };

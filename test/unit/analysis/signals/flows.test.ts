@@ -125,6 +125,15 @@ describe('the knowledge of flows', () => {
     expect(parties.ofNode({ ...node, name: 'tax', saidBy: 'test' }, own!, 0)).toBe(outside);
   });
 
+  it('does not take a sender of no namespace for the outside service that it names', () => {
+    const parties = new Services(store);
+    const caller = parties.ofClaim({ podUid: 'prod', speaksFor: ['prod'] }, 0)!.service;
+    const node = { kind: 'service', namespace: '', name: 'tax', system: '' } as const;
+    const outside = parties.ofNode(node, caller, 0);
+    parties.ofClaim({ serviceName: 'tax', isUnattributed: true }, 0);
+    expect(parties.ofNode(node, caller, 0)).toBe(outside);
+  });
+
   it('finds what it saved before its senders were known', () => {
     const database = { kind: 'database', namespace: '', name: 'orders', system: 'mysql' } as const;
     const [before, after] = [new Services(store), new Services(store)];

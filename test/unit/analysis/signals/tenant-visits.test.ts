@@ -48,6 +48,11 @@ it('prefers the answer from its own namespace', () => {
   expect(visitsIn(spans)).toEqual({ web: ['cart'], cart: [], bank: [] });
 });
 
+it('makes nobody a caller who sends the id of a span again', () => {
+  const copy = spanOf(serviceOf('copy', 'lab', false), 'takes', 2, 1);
+  expect(visitsIn([...CALL, spanOf(cart, 'takes', 3, 2), copy])['copy']).toEqual([]);
+});
+
 it('takes the child of a server span for a call only where calls have no spans', () => {
   const child = spanOf(bank, 'takes', 2, 1);
   expect(visitsIn([spanOf(web, 'takes', 1, 0), child])['web']).toEqual([]);
