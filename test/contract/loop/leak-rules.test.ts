@@ -32,7 +32,7 @@ const sample = (pod: string, asDouble: number, atMs: number) => ({
 });
 
 /** The first three pods leak, and reach their limit after 16 minutes. */
-const leaking = async (actions: readonly object[], { policy, isUnattributed }: Json = {}) => {
+const leaking = async (actions: readonly object[], { policy }: Json = {}) => {
   const rules = await RuleStage.of(actions, {
     policy: { triggers: [{ name: 'leak', memoryLeak: {} }], ...policy },
     adjust: ({ spec }: Json) => Object.assign(spec, { replicas: 3 }),
@@ -82,19 +82,14 @@ const leaking = async (actions: readonly object[], { policy, isUnattributed }: J
       .filter(({ process }) => process)
       .map(measure);
     const body = Buffer.from(JSON.stringify({ resourceMetrics }));
-    const speaksFor = isUnattributed ? undefined : '*';
-    return world.hasTelemetry
-      ? ([{ signal: 'metrics', contentType: 'json', body, speaksFor }] as Json)
-      : [];
+    return world.hasTelemetry ? ([{ signal: 'metrics', contentType: 'json', body }] as Json) : [];
   };
   return world;
 };
 
 describe('a rule on a leak', () => {
   it('restarts all pods after one approval, also if the operator restarts', async () => {
-    const { stage, rules, until, resolved } = await leaking([ALL, ONE], {
-      isUnattributed: true,
-    });
+    const { stage, rules, until, resolved } = await leaking([{ ...ALL, mode: 'Approve' }, ONE]);
     await (await until(() => stage.action)).run(40);
     expect([rules.results, stage.incident.reason]).toEqual([
       ['all AwaitingApproval'],

@@ -246,10 +246,11 @@ describe('a rule', () => {
     },
   );
 
-  it('leaves victims alone, and asks on unauthenticated telemetry', async () => {
+  it('leaves victims alone, and asks on unattributed telemetry', async () => {
     const world = new CauseWorld({ actions: [{ ...RESTART, triggers: ['errors'] }] });
     await world.pass(15);
     world.fail('stock', 'cart');
+    world.sources.isUnattributed = true;
     world.blame({ kind: 'Code' }, ['stock', 'cart']);
     await world.pass(15);
     expect(world.state.actions()).toMatchObject([

@@ -69,12 +69,13 @@ it.each([
   ['Crashing', false],
   ['RouteBackend', true],
   ['ResponsesStopped', true],
-])('for the outage %s and unauthenticated telemetry, asks: %s', (reason, asks) => {
+])('for the outage %s and an untrusted Prometheus, asks: %s', (reason, asks) => {
   const facts: Json = {
     params: { cronJob: 'fix' },
     workload: { ref: { apiVersion: 'apps/v1', kind: 'Deployment' } },
     dependencies: { cronJobs: { items: [cronJob()] } },
     evidence: { detector: 'Unavailable', outage: { reason } },
+    sources: { isPolled: true },
   };
   expect(typeof askedText(takenByRule(runbook), facts) === 'string').toBe(asks);
 });
