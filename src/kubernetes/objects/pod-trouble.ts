@@ -3,6 +3,7 @@
 
 import type { PodFacts } from '../../base/domain/actions/healing.ts';
 import type { PodTrouble } from '../../base/domain/cluster/entity.ts';
+import { ownMessage } from './foreign-text.ts';
 import { isImageMissing, isPullError } from './image-pull.ts';
 import { messageOf } from './message.ts';
 import { at, countAt, listAt, textAt, timeAt } from './raw-json.ts';
@@ -30,7 +31,8 @@ const hasCrashed = (status: unknown): boolean =>
 const reasonOf = (source: unknown): string => {
   const reason = textAt(source, 'reason').slice(0, MAX_POD_MESSAGE);
   // The message of a back-off only repeats the names, with a delay that keeps changing.
-  const message = reason === 'CrashLoopBackOff' ? '' : messageOf(source);
+  const message =
+    reason === 'CrashLoopBackOff' ? '' : ownMessage({ reason, message: messageOf(source) });
   const line = message.slice(0, MAX_POD_MESSAGE).replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return line === '' ? reason : `${reason} (${line})`;
 };

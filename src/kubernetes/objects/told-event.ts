@@ -6,6 +6,7 @@
  */
 
 import type { KubernetesEvent } from '../../base/domain/cluster/told-event.ts';
+import { filteredMessage } from './foreign-text.ts';
 import { messageOf } from './message.ts';
 import { at, countAt, textAt, timeAt } from './raw-json.ts';
 
@@ -73,6 +74,7 @@ export const toldEvent = (raw: unknown): KubernetesEvent | null => {
     timeAt(raw, 'series', 'lastObservedTime') ?? timeAt(raw, 'lastTimestamp') ?? firstMs;
   const said = messageOf(raw);
   const isCombined = said.startsWith(COMBINED);
+  const message = said.slice(isCombined ? COMBINED.length : 0);
   const count = Math.max(countAt(raw, 1, 'series', 'count'), countAt(raw, 1, 'count'));
   return {
     id: isCombined ? `${id} ${lastMs}` : id,
@@ -81,7 +83,7 @@ export const toldEvent = (raw: unknown): KubernetesEvent | null => {
     name: textAt(about, 'name'),
     by: textAt(raw, 'reportingComponent') || textAt(raw, 'source', 'component'),
     reason,
-    message: said.slice(isCombined ? COMBINED.length : 0).slice(0, MAX_MESSAGE),
+    message: filteredMessage({ reason, message }).slice(0, MAX_MESSAGE),
     firstMs: isCombined ? lastMs : firstMs,
     lastMs,
     count: isCombined ? 1 : count,

@@ -3,8 +3,9 @@
 
 import { isOnEachNode, WATCHED_KINDS } from '../../base/domain/cluster/workload-kinds.ts';
 import { redact } from '../../base/domain/text/redact.ts';
-import { quoted } from '../../control/healing/detect/availability/finding.ts';
+import { quotedEvent } from '../../control/healing/detect/availability/finding.ts';
 import { eventOf } from '../../control/healing/detect/availability/lookups.ts';
+import { withQuotedOutput } from '../../control/healing/detect/investigate/probes.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';
@@ -40,10 +41,11 @@ const readWarnings = async (inventory: Inventory, { namespace, nowMs }: Scope) =
   return [...lastOfEach.values()]
     .filter(({ isWarning }) => isWarning)
     .sort((a, b) => b.lastMs - a.lastMs)
-    .map(
-      ({ about, ...event }) =>
-        `${about.kind} ${about.namespace}/${about.name}: ${redact(quoted(event))}`,
-    );
+    .map(({ about, ...event }) => {
+      const isWithheld = () => inventory.quoteMarks.withholds(about);
+      const quote = quotedEvent(withQuotedOutput(event, isWithheld), isWithheld);
+      return `${about.kind} ${about.namespace}/${about.name}: ${redact(quote)}`;
+    });
 };
 
 export const readDoubts = async (

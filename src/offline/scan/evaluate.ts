@@ -9,7 +9,11 @@ import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { durationMs } from '../../base/domain/text/duration.ts';
 import { hasEnded } from '../../control/healing/detect/availability/evictions.ts';
-import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
+import {
+  type Finding,
+  quoted,
+  withheldFinding,
+} from '../../control/healing/detect/availability/finding.ts';
 import { CONTAINER_FIX } from '../../control/healing/detect/availability/pod-findings.ts';
 import { leftOnStoppedNodes } from '../../control/healing/detect/availability/pod-nodes.ts';
 import { NEWS_MS } from '../../control/healing/detect/availability/runs.ts';
@@ -241,6 +245,7 @@ const finderOf = (
     changedAtMs: lastChangeMs(inventory, subject, nowMs),
     crashingSinceMs: new Map(loops.map(({ facts, sinceMs }) => [facts.ref.pod.uid, sinceMs])),
   };
+  const isWithheld = () => inventory.quoteMarks.withholds(workload.ref);
   return (when: Timing): Finding | undefined => {
     const { finding } = new WorkloadWatch(undefined, nowMs).look(
       { state: inventory.state, workload, recalled: undefined },
@@ -248,16 +253,15 @@ const finderOf = (
         ...when,
         nodeWithinMs: NODE_WITHIN_MS,
         eventsOf: ({ uid }) =>
-          (inventory.events.get(uid) ?? []).map((each) =>
-            withQuotedOutput(each, () => inventory.quoteMarks.withholds(workload.ref)),
-          ),
+          (inventory.events.get(uid) ?? []).map((each) => withQuotedOutput(each, isWithheld)),
         nodes: () => inventory.nodes,
         past,
       },
     );
     const isNew =
       finding?.reason === 'NotScheduled' && when.nowMs - finding.sinceMs < SCHEDULING_MS;
-    return isNew ? undefined : finding && withPodOfRun(withStartError(finding), subject);
+    if (isNew || finding === undefined) return undefined;
+    return withPodOfRun(withStartError(withheldFinding(finding, isWithheld)), subject);
   };
 };
 

@@ -50,6 +50,7 @@ const viewOf = (inventory: Inventory, subjects: readonly Evaluated[], scope: Sco
       name === (scope.namespace ?? name) &&
       (isWhole || namespaces.has(name)),
     eventsOf: (object) => events.get(object.uid) ?? events.get(keyOf(nameIn(object))) ?? [],
+    withholds: inventory.quoteMarks.withholds,
     hasIngressClasses: !unseen.has('ingressclasses'),
     hasStorageClasses: !unseen.has('storageclasses'),
     changedAtMs: (object) => changedMs.get(keyOf(object)) ?? 0,

@@ -12,7 +12,11 @@ import {
   maskedLines,
 } from '../../base/domain/telemetry/log-text.ts';
 import { counted, wholeMib } from '../../base/domain/text/format.ts';
-import { type Finding, quoted } from '../../control/healing/detect/availability/finding.ts';
+import {
+  type Finding,
+  type ObjectEvent,
+  quotedEvent,
+} from '../../control/healing/detect/availability/finding.ts';
 import type { Evaluated } from './evaluate.ts';
 import { type Inventory, keyOf, nameIn } from './inventory.ts';
 import { readClaimFix, readInvestigation, withBackendFirst } from './investigation.ts';
@@ -67,8 +71,11 @@ export const impactOf = ({ workload, ready, finding, isLone }: Broken): ScanProb
   return { level, ready, desired, text };
 };
 
-const eventsOf = ({ events }: Inventory, { pods: [pod] = [], message, reason }: Finding) => {
+const eventsOf = ({ events, quoteMarks }: Inventory, { workload, finding }: Broken) => {
+  const { pods: [pod] = [], message, reason } = finding;
   if (pod === undefined) return [];
+  const quoted = (event: ObjectEvent) =>
+    quotedEvent(event, () => quoteMarks.withholds(workload.ref));
   const ofClaims = (reason === 'ClaimUnbound' ? pod.claims : []).flatMap((name) => {
     const [last] = events.get(keyOf({ ...pod, kind: 'PersistentVolumeClaim', name })) ?? [];
     return last ? `PersistentVolumeClaim ${name}: ${quoted(last)}` : [];
@@ -158,7 +165,7 @@ export const problemOf = async (
     nodes: [...new Set(pods.flatMap(({ nodeName }) => nodeName ?? []))].slice(0, MAX.pods),
     container,
     service,
-    events: eventsOf(inventory, finding).filter(
+    events: eventsOf(inventory, broken).filter(
       (each) => !log.some((line) => line.length > 40 && each.includes(line)),
     ),
     log,

@@ -15,7 +15,7 @@ const unmarked = (text: string): string => text.replace(MARKS, '"').replaceAll('
 /** @param text has passed `withoutData` */
 export const logQuote = (text: string): string => `«${unmarked(text)}»`;
 
-/** Quotes the error of a span or the summary of an alert. @param text has passed `withoutData` */
+/** Quotes a span's error, an alert's summary or a part of an Event. @param text has passed `withoutData` */
 export const textQuote = (text: string): string => `“${unmarked(text)}”`;
 
 export const hasQuote = (sentence: string): boolean => /[«“]/.test(sentence);
@@ -39,3 +39,7 @@ export const withoutLogQuotes = <T>(data: T): T => without(LOG_QUOTE, data);
 
 /** The same for the quotes of logs, spans and alerts. */
 export const withoutQuotes = <T>(data: T): T => without(ANY_QUOTE, data);
+
+/** Takes the quotes out of a sentence if they are withheld. `isWithheld` is called only if there is one. */
+export const unlessWithheld = (sentence: string, isWithheld: () => boolean): string =>
+  hasQuote(sentence) && isWithheld() ? withoutQuotes(sentence) : sentence;

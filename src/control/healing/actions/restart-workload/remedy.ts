@@ -15,6 +15,7 @@ import {
 } from '../../../../base/domain/actions/trial.ts';
 import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
+import { ownMessage } from '../../../../kubernetes/objects/foreign-text.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
@@ -130,7 +131,8 @@ const apply: TrialRemedy['apply'] = (input) => {
   }
   const pod = replacementOf(input);
   if (pod !== undefined) return { kind: 'applied', pod };
-  const detail = workload?.createFailure ? `: ${workload.createFailure}` : '';
+  const message = workload?.createFailure;
+  const detail = message ? `: ${ownMessage({ reason: 'FailedCreate', message })}` : '';
   return { kind: 'wait', what: `pod ${current.name} got no replacement${detail}` };
 };
 

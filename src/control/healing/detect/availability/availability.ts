@@ -35,7 +35,7 @@ import type { PlatformWatch } from '../platform/platform-watch.ts';
 import { withShift } from '../stopped-responses/shift-findings.ts';
 import { StopWatch } from '../stopped-responses/stop-watch.ts';
 import { foldAlikeJobs } from './alike-jobs.ts';
-import type { EventsOf, Finding } from './finding.ts';
+import { type EventsOf, type Finding, withheldFinding } from './finding.ts';
 import { Lookups } from './lookups.ts';
 import { withCount } from './replica-history.ts';
 import { type AvailabilityVerdict, type Recalled, WorkloadWatch } from './workload-watch.ts';
@@ -332,7 +332,9 @@ export class Availability {
       { ...limits, eventsOf, nodes, failuresAt, failingNodes },
     );
     this.#stops.shifts.noteFailures(workload.ref, symptoms);
-    const verdict = withShift(ofObjects, this.#stops.shifts.of(workload.ref), symptoms);
+    const found = withShift(ofObjects, this.#stops.shifts.of(workload.ref), symptoms);
+    const finding = found.finding && withheldFinding(found.finding, isWithheld);
+    const verdict = finding && finding !== found.finding ? { ...found, finding } : found;
     this.#watches.set(key, { watch, verdict });
     return verdict;
   }

@@ -6,6 +6,8 @@ import type { ServiceFacts } from '../../../../base/domain/cluster/entity.ts';
 import type { Advice } from '../../../../base/domain/diagnosis/advice.ts';
 import type { Outage } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { unlessWithheld } from '../../../../base/domain/telemetry/quotation.ts';
+import { filteredEvent, filteredMessage } from '../../../../kubernetes/objects/foreign-text.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 
 /** One reason for which a workload is unavailable, and has been for long enough. */
@@ -96,10 +98,26 @@ export interface Evaluation {
 
 const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
 
-/** Formats a reason and its message as `kubectl describe` has them, on one line. */
-export const quoted = ({ reason, message }: Pick<ObjectEvent, 'reason' | 'message'>): string => {
+const formatted = (reason: string, message: string): string => {
   const line = oneLine(message);
   return line === '' ? reason : `${reason} (${line})`;
+};
+
+/** Formats a reason of Kubernetes and its message as `kubectl describe` has them, on one line and without data. */
+export const quoted = (event: Pick<ObjectEvent, 'reason' | 'message'>): string =>
+  formatted(event.reason, filteredMessage(event));
+
+/** Quotes an Event that may have any reason, and so any author. */
+export const quotedEvent = (event: ObjectEvent, isWithheld: () => boolean): string =>
+  unlessWithheld(formatted(event.reason, filteredEvent(event)), isWithheld);
+
+/** Applies `no-log-quotes` to the texts that `quoted` and `saying` have built. */
+export const withheldFinding = (finding: Finding, isWithheld: () => boolean): Finding => {
+  const { parts } = finding;
+  const message = unlessWithheld(finding.message, isWithheld);
+  const quote = unlessWithheld(parts?.quote ?? '', isWithheld);
+  if (message === finding.message && quote === (parts?.quote ?? '')) return finding;
+  return { ...finding, message, ...(parts && { parts: { ...parts, quote } }) };
 };
 
 /**
@@ -113,10 +131,11 @@ export const saying = (
   if (event === undefined) return { message: fact };
   // `Unhealthy`, the reason of every failed probe, adds nothing to the fact.
   const named = event.reason === 'Unhealthy' ? fact : fact + joint + event.reason;
+  const message = filteredMessage(event);
   return {
-    message: fact + joint + quoted(event),
+    message: fact + joint + formatted(event.reason, message),
     cites: event.reason,
-    parts: { fact: named, quote: oneLine(event.message) },
+    parts: { fact: named, quote: oneLine(message) },
   };
 };
 

@@ -8,7 +8,7 @@
 
 import { counted } from '../../../../base/domain/text/format.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { quoted } from '../availability/finding.ts';
+import { quotedEvent } from '../availability/finding.ts';
 import {
   type ExaminedWorkload,
   namespacesOf,
@@ -67,7 +67,8 @@ const findingAbout = ({ subject: { finding }, pod }: Placed): ExaminedWorkload['
   finding?.pods?.some(({ uid }) => uid === pod.facts.uid) ? finding : undefined;
 
 /** Describes a pod's failure if its node may be the cause. The list has at most one item. */
-const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly Failure[] => {
+const failureOf = (placed: Placed, view: View): readonly Failure[] => {
+  const { nowMs, afterMs, eventsOf, withholds } = view;
   const { subject, pod } = placed;
   const { facts, trouble } = pod;
   const finding = findingAbout(placed);
@@ -80,9 +81,8 @@ const failureOf = (placed: Placed, { nowMs, afterMs, eventsOf }: View): readonly
   const event = failingForMs >= afterMs / 2 ? sandboxFailure(pod, eventsOf) : undefined;
   if (event) {
     const isOverdue = failingForMs >= Math.min(SANDBOX_MS, 2 * afterMs);
-    return [
-      { ...placed, sinceMs, text: `not started: ${quoted(event)}`, isWitness: true, isOverdue },
-    ];
+    const text = `not started: ${quotedEvent(event, () => withholds(subject.workload.ref))}`;
+    return [{ ...placed, sinceMs, text, isWitness: true, isOverdue }];
   }
   // An ordinary start.
   if (trouble?.state === 'Starting' && !finding) return [];

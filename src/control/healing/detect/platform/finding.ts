@@ -16,6 +16,7 @@ import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts
 import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
+import type { Withholds } from '../investigate/withheld.ts';
 
 /** A workload, and what is wrong with it. */
 export interface ExaminedWorkload {
@@ -46,6 +47,7 @@ export interface View {
   readonly namespaces: ReadonlySet<string>;
   readonly state: Pick<ClusterState, 'pod' | 'pods' | 'services' | 'workloads' | 'routes'>;
   readonly eventsOf: EventsOf;
+  readonly withholds: Withholds;
   /** Whether the state has all pods and Services of a namespace. */
   readonly sees: (namespace: string) => boolean;
   /** The DNS servers of the namespaces that are not seen. */

@@ -7,7 +7,7 @@
 import { objectText } from '../../../../base/domain/evidence/platform.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import type { PlatformObject } from '../../../../kubernetes/objects/platform/platform-object.ts';
-import { quoted } from '../availability/finding.ts';
+import { quotedEvent } from '../availability/finding.ts';
 import { backendOf } from './backends.ts';
 import { explained, type PlatformFinding, PROGRESS_MS, type View } from './finding.ts';
 
@@ -125,7 +125,7 @@ const pendingClaim = (
   let message = 'it is Pending';
   if (className !== '') message += `, with StorageClass ${className}`;
   if (isClassKnown && !storageClass) message += ', which does not exist';
-  if (event) message += `: ${quoted(event)}`;
+  if (event) message += `: ${quotedEvent(event, () => view.withholds(ref))}`;
   return {
     reason: 'ClaimPending',
     message,
@@ -147,7 +147,7 @@ const NO_ADDRESS = {
 
 const missingAddress = ({ ref, pending, createdMs }: PlatformObject, view: View): Fault => {
   const event = view.eventsOf(ref)?.find(({ reason }) => /Fail|Error/.test(reason));
-  const why = pending?.why ?? (event && quoted(event));
+  const why = pending?.why ?? (event && quotedEvent(event, () => view.withholds(ref)));
   return {
     ...NO_ADDRESS,
     message: `it is of type LoadBalancer, and has no external address${why ? `: ${why}` : ''}`,

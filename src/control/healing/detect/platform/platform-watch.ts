@@ -19,6 +19,7 @@ import type { HealingOptions, HealingPorts } from '../../ports.ts';
 import type { Finding } from '../availability/finding.ts';
 import type { Lookups } from '../availability/lookups.ts';
 import { FailingRoutes } from '../failing-routes/failing-routes.ts';
+import { withholdsIn } from '../investigate/withheld.ts';
 import { AFTERMATH_MS, type Harm, isAftermath } from './aftermath.ts';
 import { DNS_HARMS_WITHIN_MS, DNS_LISTS } from './dns.ts';
 import {
@@ -286,6 +287,7 @@ export class PlatformWatch {
       subjects: [...this.#subjects.values()],
       namespaces,
       eventsOf: lookups.eventsOf,
+      withholds: withholdsIn(state),
       dnsPods: readsDns ? unseenDnsPods(lookups, sees) : undefined,
       allNamespaces:
         shard === undefined && watchNamespaces.length === 0 ? state.namespaces() : undefined,
