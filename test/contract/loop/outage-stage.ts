@@ -13,7 +13,7 @@ import { ModelApiServer, PODS } from '../../../src/offline/simulate/api-server.t
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';
 import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
 import { START_MS } from '../../soak/episode.ts';
-import { Operator } from '../../soak/operator.ts';
+import { Operator, type Surroundings } from '../../soak/operator.ts';
 import { viaCollector } from '../../soak/telemetry/collector.ts';
 
 const TARGETS = parse(
@@ -52,6 +52,8 @@ export class OutageStage {
   readonly notified: unknown[] = [];
   /** Its Events and log lines. */
   readonly outputs: unknown[] = [];
+  /** Takes effect with the next `restart`. */
+  surroundings: Partial<Surroundings> = {};
   #operator: Operator | undefined;
   #serial = 0;
 
@@ -102,11 +104,15 @@ export class OutageStage {
       readMigrationLog: async () => '',
       platformKinds: ['certificates.cert-manager.io'],
     };
-    this.#operator = new Operator(around, ++this.#serial);
+    this.#operator = new Operator({ ...around, ...this.surroundings }, ++this.#serial);
   }
 
   stop(): void {
     this.#operator?.kill();
+  }
+
+  get engine(): Operator['engine'] {
+    return this.#operator!.engine;
   }
 
   get checkpoint(): readonly string[] {

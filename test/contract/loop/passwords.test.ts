@@ -1,125 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 // Plants passwords and personal values in every input that is quoted, and searches every output.
-import * as fc from 'fast-check';
-import { expect, it, onTestFinished, vi } from 'vitest';
+import { expect, it, onTestFinished } from 'vitest';
 import { NO_LOG_QUOTES } from '../../../src/base/domain/cluster/marks.ts';
 import { SPAN_KIND } from '../../../src/base/domain/telemetry/telemetry.ts';
-import { Cluster } from '../../../src/cli/cluster.ts';
-import { Call } from '../../../src/cli/mcp/call.ts';
-import { TOOLS } from '../../../src/cli/mcp/tools.ts';
-import type { Asked } from '../../../src/cli/subcommand.ts';
 import { sourceView } from '../../../src/console/views/incident.ts';
 import { eventOf } from '../../../src/console/views/pods.ts';
 import { pullRequestTexts } from '../../../src/control/gitops/pull-request-text.ts';
 import { parseReceivers } from '../../../src/control/notifications/receivers.ts';
+import { readAlerts } from '../../../src/ingestion/prometheus/alerts.ts';
 import { apiErrorFromStatus } from '../../../src/kubernetes/client/api-error.ts';
-import { SCANNED } from '../../../src/offline/scan/inventory.ts';
+import { readLogEnd, readLogPart } from '../../../src/kubernetes/client/container-log.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { Loop } from '../../../src/operator/manager/loop.ts';
 import { attributesOf, bodyOf, line, nano, span } from '../../bench/rca/stage.ts';
 import { LEAK, printedCredentials } from '../../fixtures/printed-credentials.ts';
 import { ofLength } from '../../length.ts';
 import { DEPLOYMENTS, type Json, timestamp } from '../../soak/cluster/objects.ts';
-import { CannedTransport, type Refusal, say } from '../../unit/cli/canned-cluster.ts';
 import { deployByFlux } from '../gitops/flux-commits.ts';
 import { OutageStage } from './outage-stage.ts';
+import {
+  EVENTS,
+  LOG,
+  mcpResults,
+  PERSONAL,
+  personalTexts,
+  printed,
+  queryResults,
+  spyOnLoop,
+} from './planted-texts.ts';
 import { ours, RevertStage } from './revert-stage.ts';
 
 /** Nothing but its place shows that it is a password. */
 const X = 'zorbquux';
-const LOG = printedCredentials(2, 24);
-/** Texts with personal values, which `LEAK` finds as it does the passwords. */
-const personalTexts = (seed: number, count: number): Promise<readonly string[]> => {
-  const name = fc.constantFrom('zorb quux', 'Zorb Quux', 'ZORB QUUX', 'zorb.quux', 'Quux, Zörb');
-  const form = fc.constantFrom(
-    'could not notify patient NAME: timeout',
-    'login failed for app:NAME',
-    'search failed for NAME',
-    'cannot deliver to 12 NAME Street',
-    'cannot save ticket, note: call NAME before noon',
-    'open /srv/data/NAME/a.txt: permission denied',
-    'order rejected for "NAME"',
-  );
-  const text = fc.tuple(form, name).map(([line, value]) => line.replace('NAME', value));
-  return fc.sample(text, { seed, numRuns: count });
-};
-const PERSONAL = await personalTexts(1, 8);
-const PRINTED = [...LOG, ...PERSONAL];
 const LEAK_IN_CONTEXT = new RegExp(`(?:${LEAK.source})(?<=(.{0,120}))`, 'i');
-const EVENTS = { group: '', resource: 'events' };
-const OURS = ['incidents', 'healingactions', 'healingpolicies'].map(ours);
-const RECEIVERS = parseReceivers(
-  JSON.stringify({
-    receivers: [
-      ...['webhook', 'slack', 'teams', 'alertmanager'].map((name) => ({
-        name,
-        [name]: { url: 'http://chat.test' },
-      })),
-      { name: 'pager', pagerduty: { routingKey: '0'.repeat(32), url: 'http://pager.test' } },
-    ],
-  }),
-);
-
-/** The objects of a stage as a client reads them. Every pod has logged all planted texts. */
-const transportOf = ({ server }: OutageStage | RevertStage, refusals: readonly Refusal[] = []) => {
-  const objects = [...SCANNED, { group: '', resource: 'namespaces' }, ...OURS].flatMap((type) =>
-    server.all(type).map((object: Json) => ({ in: type.resource, object })),
-  );
-  const logs = server
-    .all(PODS)
-    .map(({ metadata }) => [
-      `/api/v1/namespaces/shop/pods/${metadata.name}/log`,
-      PRINTED.join('\n'),
-    ]);
-  return new CannedTransport(objects, refusals, { ...USER, ...Object.fromEntries(logs) });
-};
-
-const USER = {
-  '/apis/authentication.k8s.io/v1/selfsubjectreviews': { status: { userInfo: { username: 'a' } } },
-};
-
-/** Calls every tool of the MCP server, and `get_incident` for each Incident. */
-const mcpResults = (stage: OutageStage, workload: string) => {
-  const transport: unknown = transportOf(stage);
-  const cluster = async () =>
-    new Cluster(transport as Cluster['transport'], { namespace: 'shop', server: '' });
-  const asked = {
-    namespace: 'shop',
-    program: 'homeostat',
-    options: {},
-    cluster,
-    now: () => stage.clock.wallMs(),
-  } as unknown as Asked;
-  const operator = { operatorNamespace: 'homeostat-system', operatorUrl: null };
-  const incidents = stage.incidents.map(({ metadata: { name } }) => ({ namespace: 'shop', name }));
-  const calls = TOOLS.flatMap(({ name, input, run }) =>
-    (({ get_incident: incidents, why: [{ workload }] })[name] ?? [{}]).map((args) => {
-      const call = new Call(asked, operator, new AbortController().signal);
-      return call.resultOf(() => run(input.parse(args) as never, call));
+const receiversWith = (options: object) =>
+  parseReceivers(
+    JSON.stringify({
+      receivers: [
+        ...['webhook', 'slack', 'teams', 'alertmanager'].map((name) => ({
+          name,
+          [name]: { url: 'http://chat.test' },
+        })),
+        { name: 'pager', pagerduty: { routingKey: '0'.repeat(32), url: 'http://pager.test' } },
+      ].map((receiver) => ({ ...receiver, ...options })),
     }),
   );
-  return Promise.all(calls);
-};
-
-/** Runs a subcommand for its text and its JSON. */
-const printed = async (
-  stage: OutageStage | RevertStage,
-  argv: readonly string[],
-  refusals: readonly Refusal[] = [],
-) => {
-  const [transport, { clock }] = [transportOf(stage, refusals), stage];
-  const said = await Promise.all(
-    [[], ['-o', 'json']].map((more) =>
-      say(transport, [...argv, '-n', 'shop', ...more], { now: () => clock.wallMs() }),
-    ),
-  );
-  expect(said.filter(({ out }) => out === '')).toEqual([]);
-  return said;
-};
+const RECEIVERS = receiversWith({});
 
 const ofMessages = async () => {
-  const rounds = vi.spyOn(Loop.prototype, 'round');
-  onTestFinished(() => rounds.mockRestore());
+  const loop = spyOnLoop();
   const stage = new OutageStage();
   onTestFinished(() => stage.stop());
   stage.receivers = RECEIVERS;
@@ -172,7 +100,7 @@ const ofMessages = async () => {
   return {
     requests: [stage.requests, stage.outputs],
     notifications: stage.notified,
-    decisions: (rounds.mock.contexts.at(-1) as Loop).decisions({}),
+    decisions: loop().decisions({}),
     scan: await printed(stage, ['scan']),
     why: await printed(stage, ['why', 'deployment/exec']),
     explain: await printed(stage, ['explain', `incident/${quoting[0]?.metadata.name}`]),
@@ -317,6 +245,7 @@ const ofTelemetry = async (
   texts: readonly (readonly string[])[],
   prepare = (_: OutageStage) => {},
 ) => {
+  const loop = spyOnLoop();
   const stage = new OutageStage([
     { name: 'errors', errorRate: {} },
     { name: 'logs', newLogPattern: {} },
@@ -343,10 +272,13 @@ const ofTelemetry = async (
     incidents.map(({ metadata }) => printed(stage, ['explain', `incident/${metadata.name}`])),
   );
   const mcp = await mcpResults(stage, 'web0');
-  return { stored: [requests, outputs], notified, checkpoint, explained, mcp };
+  const queries = await queryResults(stage, loop());
+  return { stored: [requests, outputs], notified, checkpoint, explained, mcp, queries };
 };
 
-it.each(Array.from({ length: ofLength(1, 10) }, (_, seed) => seed))(
+const SEEDS = Array.from({ length: ofLength(1, 10) }, (_, seed) => seed);
+
+it.each(SEEDS)(
   'no output has a password or a personal value from telemetry, seed %i',
   async (seed) => {
     const personal = await personalTexts(seed, 6);
@@ -401,3 +333,139 @@ it.each([
     expect([quotedIn(stored), quotedIn(notified)]).toEqual([inObjects, inNotifications]);
   },
 );
+
+/** Each source begins its texts with a phrase that a quote keeps, which shows where the source has arrived. */
+const PHRASES = {
+  alert: 'cannot lock the ledger',
+  log: 'cannot lock the wallet',
+  hookStatus: 'cannot lock the voucher',
+  hookEvent: 'cannot lock the table',
+  driver: 'cannot lock the disk',
+  denial: 'cannot lock the policy',
+  application: 'cannot lock the cache',
+  scaler: 'cannot lock the queue',
+} as const;
+type Source = keyof typeof PHRASES;
+
+const sourcesIn = (output: unknown): readonly string[] => {
+  const text = JSON.stringify(output);
+  return Object.entries(PHRASES).flatMap(([source, phrase]) =>
+    text.includes(phrase) ? source : [],
+  );
+};
+
+/** Breaks one workload in each way in which a pod's status, an Event or a log repeats a text. */
+const plant = (stage: OutageStage, index: number, textOf: (source: Source) => string): void => {
+  const [hook, mount, denied] = [`hook${index}`, `mount${index}`, `denied${index}`];
+  const hookFailure = (source: Source) =>
+    `Exec lifecycle hook ([/init]) for Container "app" in Pod "${hook}-1_shop(1)" failed - error: command '/init' exited with 1: ${textOf(source)}`;
+  stage
+    .workload(hook, 1)
+    .pod(`${hook}-1`, { ageS: 900, waiting: ['PostStartHookError', hookFailure('hookStatus')] })
+    .event(`${hook}-1`, 'FailedPostStartHook', hookFailure('hookEvent'))
+    .workload(mount, 1)
+    .pod(`${mount}-1`, { ageS: 900, waiting: ['ContainerCreating'] })
+    .event(`${mount}-1`, 'FailedToSync', textOf('application'))
+    .event(
+      `${mount}-1`,
+      'FailedMount',
+      `MountVolume.SetUp failed for volume "walnut" : rpc error: code = Internal desc = ${textOf('driver')}`,
+    )
+    .workload(`log${index}`, 1)
+    .pod(`log${index}-1`, { ageS: 900, waiting: ['CrashLoopBackOff'], lastTermination: 'Error' })
+    .workload(`alert${index}`, 1)
+    .pod(`alert${index}-1`);
+  const now = timestamp(stage.clock.wallMs());
+  const message = `admission webhook "hazel.test" denied the request: ${textOf('denial')}`;
+  const refusal = { type: 'ReplicaFailure', status: 'True', reason: 'FailedCreate', message };
+  stage.workload(denied, 1, { status: { conditions: [{ ...refusal, lastTransitionTime: now }] } });
+  stage.server.put(EVENTS, {
+    metadata: { namespace: 'shop', name: `scaler${index}` },
+    involvedObject: { kind: 'ScaledObject', namespace: 'shop', name: hook },
+    reason: 'KEDAScalerFailed',
+    message: textOf('scaler'),
+    firstTimestamp: now,
+  } as Json);
+};
+
+/** Plants each text in alerts, Events, statuses and the logs that the operator reads, and returns its outputs. */
+const ofCluster = async (texts: readonly string[], isMarked = false) => {
+  const loop = spyOnLoop();
+  const stage = new OutageStage([
+    { name: 'outage', unavailable: {} },
+    { name: 'stuck', alert: { names: ['Stuck'] } },
+  ]);
+  onTestFinished(() => stage.stop());
+  const { clock } = stage;
+  const textOf = (source: Source, index: number) => `${PHRASES[source]}: ${texts[index]}`;
+  const crashTime = new Date(clock.wallMs()).toISOString();
+  const kubelet = {
+    request: async ({ path, query }: Json) => {
+      const index = /\/log(\d+)-1\//.exec(path)?.[1];
+      const time = query.timestamps ? `${crashTime} ` : '';
+      return index === undefined ? '' : `${time}FATAL ${textOf('log', Number(index))}\n`;
+    },
+  };
+  stage.receivers = receiversWith({ quoteLogs: true });
+  stage.surroundings = {
+    readLog: (from) => readLogEnd(kubelet, from),
+    readPodLog: (from) => readLogPart(kubelet, from),
+  };
+  if (isMarked) forbidQuotes(stage);
+  stage.restart();
+  for (const index of texts.keys()) plant(stage, index, (source) => textOf(source, index));
+  const alerts = texts.map((text, index) => ({
+    labels: { alertname: 'Stuck', namespace: 'shop', deployment: `alert${index}` },
+    annotations: { summary: textOf('alert', index), description: text },
+    startsAt: timestamp(clock.wallMs()),
+    status: { state: 'active' },
+  }));
+  const byNamespace = await readAlerts({ json: async () => alerts } as Json, ['shop'], {});
+  await stage.run(180, () => {
+    const reading = { byNamespace, intervalMs: 5_000, mayLackAlerts: false };
+    stage.engine.query({ kind: 'alerts', reading, nowMs: clock.wallMs() });
+    return [];
+  });
+  const { requests, outputs, notified, checkpoint, incidents } = stage;
+  expect(incidents).toHaveLength(5 * texts.length);
+  return {
+    stored: [requests, outputs],
+    checkpoint,
+    investigations: incidents.map(({ status }) => status?.investigation),
+    notified,
+    scan: await printed(stage, ['scan']),
+    why: await printed(stage, ['why', 'deployment/hook0']),
+    mcp: await mcpResults(stage, 'hook0'),
+    queries: await queryResults(stage, loop()),
+  };
+};
+
+it.each(SEEDS)(
+  'no output has a password or a personal value from an alert, an Event or a log, seed %i',
+  async (seed) => {
+    const texts = [...printedCredentials(100 + seed, 2), ...(await personalTexts(100 + seed, 2))];
+    const outputs = await ofCluster(texts);
+    for (const [name, output] of Object.entries(outputs))
+      expect.soft(JSON.stringify(output).match(LEAK_IN_CONTEXT)?.[1], name).toBeUndefined();
+    const inIncidents = ['alert', 'log', 'hookStatus', 'driver', 'denial'];
+    const inScans = ['hookStatus', 'hookEvent', 'driver', 'denial', 'application'];
+    const arrived = Object.entries(outputs).map(([name, output]) => [name, sourcesIn(output)]);
+    expect(Object.fromEntries(arrived)).toMatchObject({
+      stored: inIncidents,
+      checkpoint: ['alert'],
+      investigations: ['log'],
+      notified: inIncidents,
+      scan: inScans,
+      mcp: expect.arrayContaining(['alert', ...inScans]),
+      queries: expect.arrayContaining(['alert', 'hookStatus', 'driver', 'denial', 'scaler']),
+    });
+  },
+);
+
+it("keeps only Kubernetes' own part of a message with no-log-quotes", async () => {
+  const { stored, notified, scan } = await ofCluster(['timeout'], true);
+  for (const output of [stored, notified, scan]) {
+    expect(sourcesIn(output)).toEqual([]);
+    for (const name of ['walnut', 'hazel.test']) expect(JSON.stringify(output)).toContain(name);
+  }
+});
