@@ -318,10 +318,10 @@ it.each([false, true])(
     await play('fail');
     for (const name of ['pager', 'alerts', 'chat']) {
       const sent = JSON.stringify(sentTo(name));
-      expect([sent.includes('(locked)') || sent.includes(error.errorClass), sent.includes(error.line)]).toEqual([
-        true,
-        quoteLogs,
-      ]);
+      expect([
+        sent.includes('(locked)') || sent.includes(error.errorClass),
+        sent.includes(error.line),
+      ]).toEqual([true, quoteLogs]);
     }
   },
 );

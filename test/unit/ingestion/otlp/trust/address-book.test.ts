@@ -276,9 +276,9 @@ const play = (
   return attributed;
 };
 
-it('attributes no connection to another pod, unless that ended unseen within the age of a proof', () => {
+it('attributes no connection to another pod, unless that ended unseen within the age of a proof', async () => {
   let attributed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { minLength: 30, maxLength: 120 }), (steps) => {
       attributed += play(steps);
     }),
