@@ -106,7 +106,7 @@ export class Unheard {
       clock: this.#clock,
       notifier,
       record: recordOf(config, this.#access),
-      operator: { namespace: config.namespace, name: config.leaseName },
+      operator: { kind: 'Deployment', namespace: config.namespace, name: config.leaseName },
     });
     this.#sending ??= this.#notifications
       .round(this.#status.unheard)

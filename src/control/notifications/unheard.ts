@@ -40,7 +40,7 @@ export interface UnheardPorts {
   /** Keeps what was sent across restarts. Both methods may throw. */
   readonly record: { read(): Promise<string>; write(text: string): Promise<void> };
   /** The operator's Deployment, which the message is about. */
-  readonly operator: { readonly namespace: string; readonly name: string };
+  readonly operator: { readonly kind: string; readonly namespace: string; readonly name: string };
 }
 
 export class UnheardNotifications {
@@ -110,7 +110,7 @@ export class UnheardNotifications {
   }
 
   #messageOf(cluster: string, sources: readonly UnheardSource[]): Notification {
-    const { namespace, name } = this.#ports.operator;
+    const { kind, namespace, name } = this.#ports.operator;
     return {
       id: hashName('unheard', [cluster, namespace, name]),
       news: 'Found',
@@ -118,7 +118,7 @@ export class UnheardNotifications {
       impactLevel: 'None',
       cluster,
       namespace,
-      workload: { kind: 'Deployment', name },
+      workload: { kind, name },
       foundBy: 'Homeostat',
       cause: SOURCES_UNHEARD,
       headline: 'A source of telemetry is not heard',
