@@ -199,11 +199,13 @@ describe.each([
       () => expect(new Set(own().map(({ kind }) => kind))).toEqual(new Set(kinds)),
       DEADLINE,
     );
+    const claimed = claims.filter(([key]) => name === 'shards' && key === 'k8s.namespace.name');
+    for (const { pairs } of own())
+      expect(new Map(pairs).get('claimed.namespace')).toBe(claimed[0]?.[1]);
+    const added = ['service.name', 'homeostat.shard', 'claimed.namespace'];
     return own().map(({ shard, pairs }) => ({
       shard,
-      pairs: pairs
-        .filter(([key]) => key !== 'service.name' && key !== 'homeostat.shard')
-        .toSorted(),
+      pairs: pairs.filter(([key]) => !added.includes(key)).toSorted(),
     }));
   };
 

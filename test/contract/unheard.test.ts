@@ -231,10 +231,29 @@ it.each<[string, Attribution, Record<string, string>, object, string[]]>([
   ['an exporter behind a trusted Collector', TRUSTED, within('other'), KUBELET, ['other']],
   ['the same in a trusted namespace', TRUSTED, within('kube-system'), KUBELET, []],
   ['the same in an invented namespace', TRUSTED, within('call-me'), KUBELET, []],
+  [
+    "an agent behind the shards' Collector",
+    TRUSTED,
+    { ...within('other'), 'claimed.namespace': 'shop' },
+    {},
+    ['other/SERVICEACCOUNT'],
+  ],
+  ['a pod behind it that names itself', TRUSTED, { ...WEB, 'claimed.namespace': 'shop' }, {}, []],
 ])('lists %s as %5$j', async (_, from, resource, labels, names) => {
   const world = new World();
   await world.run(1, () => world.send(from, resource, labels));
   expect(world.names).toEqual(names);
+});
+
+it("names the label that a sender in front of the shards' Collector needs", async () => {
+  const world = new World();
+  await world.run(1, () =>
+    world.send(TRUSTED, { ...within('other'), 'claimed.namespace': 'shop' }),
+  );
+  expect(world.condition?.message).toContain('other/SERVICEACCOUNT (otlp.trustedSenders)');
+  expect(await world.doctor()).toEqual([
+    { state: 'warning', says: containing('homeostat.dev/trusted-sender=true') },
+  ]);
 });
 
 it('lets a forger neither flood a receiver, nor hide a Collector, nor write the message', async () => {

@@ -87,6 +87,8 @@ processors:
     attributes:
       - { action: delete, pattern: '^homeostat\.' }
       - { action: insert, key: homeostat.sender.address, from_context: client.address }
+      {{- /* By this the operator notices a Collector that is not listed. */}}
+      - { action: upsert, key: claimed.namespace, from_attribute: k8s.namespace.name }
   k8s_attributes/sender:
     {{- $watch | nindent 4 }}
     extract:

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Names the sources of telemetry that are not heard, and warns of senders that cannot be identified. */
-import { admittingValue, type SendersStatus } from '../../base/domain/telemetry/unheard.ts';
+import {
+  admittingValue,
+  namespaceOfSource,
+  type SendersStatus,
+  UNKNOWN_ACCOUNT,
+} from '../../base/domain/telemetry/unheard.ts';
 import { counted } from '../../base/domain/text/format.ts';
 import { askEachShard } from '../operator-pages.ts';
 import type { Check } from './check.ts';
@@ -14,6 +19,8 @@ const textOf = (source: SendersStatus['unheard'][number]): string => {
   const value = admittingValue(source);
   const setting = `set the chart value '${value}={${[...entries, name]}}'`;
   const count = dropped > 0 ? ` (${counted(dropped, 'resource')})` : '';
+  if (name.endsWith(`/${UNKNOWN_ACCOUNT}`))
+    return `a pod in namespace ${namespaceOfSource(source)} sends telemetry about other namespaces to the shards' Collector, which counts it as that pod's own${count}. Only if it is yours, and takes each pod's identity from its connection, give it the label homeostat.dev/trusted-sender=true, and ${setting}`;
   return value === 'otlp.trustedSenders'
     ? `the ServiceAccount ${name} sends telemetry about other namespaces or nodes, which is dropped${count}. Only if it is yours, and takes each pod's identity from its connection, ${setting}. If it is yours and believes its senders, add it to otlp.relays instead`
     : `an exporter or proxy in namespace ${name} reports on other namespaces, which is dropped${count}. Only if it is yours, and only administrators can deploy there, ${setting}`;

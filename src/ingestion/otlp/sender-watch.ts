@@ -3,6 +3,7 @@
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
   admittingValue,
+  UNKNOWN_ACCOUNT,
   type UnheardSource,
   UnheardTable,
 } from '../../base/domain/telemetry/unheard.ts';
@@ -25,8 +26,10 @@ const accountOf = ({ speaksFor, sender }: ExportJob): string | undefined =>
 const unheardIn = (job: ExportJob, { unheard }: SenderFacts): UnheardSource[] => {
   if (unheard.size === 0) return [];
   if (job.speaksFor === '*')
-    return [...unheard].flatMap(({ claim: { namespace } }) =>
-      namespace === undefined ? [] : { name: namespace, dropped: 1 },
+    return [...unheard].flatMap(({ claim: { namespace }, isRenamed }) =>
+      namespace === undefined
+        ? []
+        : { name: isRenamed ? `${namespace}/${UNKNOWN_ACCOUNT}` : namespace, dropped: 1 },
     );
   const name = accountOf(job);
   return name === undefined ? [] : [{ name, dropped: unheard.size }];

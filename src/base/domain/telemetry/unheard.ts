@@ -21,13 +21,15 @@ export interface SendersStatus<Source = UnheardSource & { readonly entries: read
 }
 
 export const SOURCES_UNHEARD = 'SourcesUnheard';
+/** The shards' Collector cannot read the ServiceAccount of its sender. No real one has capitals. */
+export const UNKNOWN_ACCOUNT = 'SERVICEACCOUNT';
 
 /** Longer than the usual export and scrape intervals, so that a source does not come and go. */
 const SILENCE_MS = 600_000;
 /** Each namespace has places of its own, so that no tenant can crowd out another's source. */
 const MAX = { namespaces: 1_024, ofNamespace: 4 } as const;
 const MAX_NAMED = 6;
-const NAME = /^[a-z0-9-]{1,63}(?:\/[a-z0-9.-]{1,253})?$/;
+const NAME = /^[a-z0-9-]{1,63}(?:\/[a-z0-9.-]{1,253})?$/i;
 
 export const namespaceOfSource = ({ name }: UnheardSource): string => name.replace(/\/.*/, '');
 
@@ -63,7 +65,7 @@ export class UnheardTable {
 
 /** A forger chooses the name of its ServiceAccount, so one that could be a host name or a long text is left out. */
 const shown = (source: UnheardSource): string =>
-  `${source.name.replace(/\/(?![a-z0-9-]{1,40}$).*/, '/…')} (${admittingValue(source)})`;
+  `${source.name.replace(/\/(?![a-z0-9-]{1,40}$).*/i, '/…')} (${admittingValue(source)})`;
 
 /** Names one source of each namespace before a second of any. */
 export const unheardText = (sources: readonly UnheardSource[]): string => {

@@ -76,8 +76,9 @@ export class BatchDraft {
     if (found === undefined) {
       found = this.#read(resource);
       if (found.isCutOff) this.cutOff += 1;
-      if (found.isCutOff && found.claim.namespace === undefined) this.unheard.add(found);
-      if (found.claim.isUnattributed && !isNameless(found)) this.hasUnattributed = true;
+      const { claim, isCutOff, isRenamed } = found;
+      if (claim.namespace === undefined ? isCutOff : isRenamed) this.unheard.add(found);
+      if (claim.isUnattributed && (isRenamed || !isNameless(found))) this.hasUnattributed = true;
       this.#sources[resource] = found;
     }
     return found;

@@ -33,6 +33,8 @@ const UNKNOWN_SERVICE = /^unknown_service(:|$)/;
 const NAMESPACE_KEY = 'k8s.namespace.name';
 /** Only the poller may set attributes with this prefix. */
 const OWN_PREFIX = 'homeostat.';
+/** The shards' Collector keeps here the namespace that its sender has named. */
+const CLAIMED_KEY = 'claimed.namespace';
 
 /** What a request may report on. `polled`: the poller has checked each series; `undefined`: it is unattributed. */
 export type Authority = SpeaksFor | 'polled' | undefined;
@@ -66,6 +68,8 @@ export interface Source {
   readonly isCutOff: boolean;
   /** A trusted Collector could not match it with a pod, which any pod can bring about. Its labels name no pod. */
   readonly isUnmatched: boolean;
+  /** Its sender named another namespace, which the shards' Collector has replaced. */
+  readonly isRenamed: boolean;
   /** Canonical series of its log records and exceptions, by quantity and text. */
   logSeries: Map<string, MetricSeries> | null;
 }
@@ -188,6 +192,7 @@ interface ReadAttributes {
   readonly claim: Claim;
   readonly names: Map<string, string>;
   instance: string;
+  claimed?: string;
 }
 
 /**
@@ -242,6 +247,7 @@ const readAttributes = (
     if (key === undefined || value === undefined) continue;
     if (!isPolled && key.startsWith(OWN_PREFIX)) continue;
     if (key === 'service.instance.id') found.instance = value;
+    if (key === CLAIMED_KEY) found.claimed = value;
     if (NAMES.has(key)) found.names.set(key, value);
     const label = CLUSTER_KEYS.get(key);
     if (label !== undefined) found.claim.cluster = { ...found.claim.cluster, [label]: value };
@@ -290,6 +296,7 @@ export const readSource = (columns: Columns, resource: number, authority?: Autho
     podKeys: podKeys.slice(),
     isCutOff,
     isUnmatched: authority === '*' && claim.isUnattributed === true,
+    isRenamed: read.claimed !== undefined && read.claimed !== claim.namespace,
     instance,
     names: names.size === 0 ? NO_NAMES : names,
     reported: new Map(),
