@@ -18,7 +18,7 @@ export const MESSAGE_WORDS: ReadonlySet<string> = new Set(
   average avoid avro await aware away aws axios azure back background backlog backoff backslash backtrace backup backward
   balance balancer bandwidth bank banned barcode base bash basic basket batch bean bearer become begun behavior behind belong
   below benchmark beneficiary besides best beyond bid big bigger bigint bill bin binary bind binlog birth bit blacklist blob
-  block blocklist body bom book boom boot bootstrap born borrow botocore bounce bound boundary box brace bracket branch break
+  block blocklist body bom book boom boot bootstrap born borrow botocore bounce bouncer bound boundary box brace bracket branch break
   breaker bridge broker browser bson budget buffer bug build builder built builtin bulk bun bundle bundler burst bus business
   busy buy buyer bypass byte ca caddy calculate calendar call callable caller came campaign cancel cancellation cancelled
   candidate canonical capability capacity captcha capture card cargo carrier carry cart cas cascade case cassandra cast catalog
@@ -99,7 +99,7 @@ export const MESSAGE_WORDS: ReadonlySet<string> = new Set(
   payment payout paypal payroll pdf pdo peer pem penalty pending people percent percentage perform perhaps period periodic perm
   permanent permission permit permitted persist persistence persistent person personalize pg pgbouncer pgx pharmacy phase
   phoenix phone photo php phrase physical pick pickle picture pid pin ping pinned pip pipe pipeline pixel pk pkg place
-  placeholder placement plain plaintext plan platform player playlist png pnpm pod point pointer poison poll pom pool poor pop
+  placeholder placement plain plaintext plan platform player playlist png pnpm pod point pointer poison poll pom pool pooler poor pop
   populate port portal portion pos position positional positive possible possibly postal postcode postgres postgresql postgrex
   postmaster potential power preceding precision precondition predicate predict preempt preface prefer preference prefix
   preflight preload premature prepare prerequisite prescription presence preserve presign pressure prevent previous price
