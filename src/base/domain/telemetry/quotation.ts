@@ -5,10 +5,10 @@
  */
 import { classifyError } from './logs/error-classes.ts';
 
-const MARKS = /[«»“”]/g;
+const MARKS = /[«»\u201c\u201d]/g;
 /** A quote that was shortened has an ellipsis, or nothing, in place of its closing mark. */
-const LOG_QUOTE = /«[^»…]*[»…]?/g;
-const ANY_QUOTE = /«[^»…]*[»…]?|“[^”…]*[”…]?/g;
+const LOG_QUOTE = /«[^»\u2026]*[»\u2026]?/g;
+const ANY_QUOTE = /«[^»\u2026]*[»\u2026]?|\u201c[^\u201d\u2026]*[\u201d\u2026]?/g;
 
 const unmarked = (text: string): string => text.replace(MARKS, '"').replaceAll('…', '...');
 
@@ -18,7 +18,7 @@ export const logQuote = (text: string): string => `«${unmarked(text)}»`;
 /** Quotes a span's error, an alert's summary or a part of an Event. @param text has passed `withoutData` */
 export const textQuote = (text: string): string => `“${unmarked(text)}”`;
 
-export const hasQuote = (sentence: string): boolean => /[«“]/.test(sentence);
+export const hasQuote = (sentence: string): boolean => /[«\u201c]/.test(sentence);
 
 /** Writes the name of an error class in plain words: `missing file`. */
 export const classText = (name: string): string => name.replace(/\B[A-Z]/g, ' $&').toLowerCase();
