@@ -23,12 +23,19 @@ export const startProbe = (options: {
   const target = { host: podIp, port: portNumber(spec, port), timeout };
   const firstAtMs = performance.now() + (probe.initialDelaySeconds ?? 0) * 1000;
   let failures = 0;
+  // One at a time, as the kubelet does. Otherwise one stall of the machine fails several at once.
+  let isUnderWay = false;
+  let isLate = false;
   const judge = (isOk: boolean): void => {
+    isUnderWay = false;
     failures = isOk ? 0 : failures + 1;
     onAnswer(isOk, failures >= (probe.failureThreshold ?? 3));
+    if (isLate) ask();
   };
   const ask = (): void => {
-    if (!isDue() || performance.now() < firstAtMs) return;
+    isLate = isUnderWay;
+    if (isUnderWay || !isDue() || performance.now() < firstAtMs) return;
+    isUnderWay = true;
     const attempt =
       probe.httpGet === undefined
         ? connect(target, () => {
@@ -44,5 +51,8 @@ export const startProbe = (options: {
     events.once('error', () => judge(false));
   };
   const timer = setInterval(ask, (probe.periodSeconds ?? 10) * 1000);
-  return () => clearInterval(timer);
+  return () => {
+    isLate = false;
+    clearInterval(timer);
+  };
 };
