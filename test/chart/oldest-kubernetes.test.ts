@@ -90,6 +90,8 @@ it('accepts every example', async () => {
   const files = applicableExamples.filter(({ where }) => where.startsWith('examples/'));
   const objects = files.flatMap((each) => each.objects);
   const namespaces = new Set(objects.flatMap(({ metadata }) => metadata.namespace ?? []));
+  // Helm has created it.
+  namespaces.delete(NAMESPACE);
   const first = [...namespaces].map((name) => JSON.stringify(namespaceObject(name)));
   const input = ['# examples', ...first, ...files.map(({ text }) => text)].join('\n---\n');
   const { code, stdout, stderr } = await cluster.kubectl(['apply', '-f', '-'], { input });

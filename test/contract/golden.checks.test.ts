@@ -28,6 +28,7 @@ const DIRECT_TESTS: Readonly<Record<string, readonly string[]>> = {
   ],
   'test/unit/control/healing/diagnose/causes/servers.test.ts': ['OutsideService'],
   'test/contract/loop/named-cause.test.ts': ['BusyDatabase', 'NoTarget', 'MayNotStart'],
+  'test/contract/loop/client-text.test.ts': ['NoSecondClue'],
   'test/contract/loop/backend-remedies.test.ts': ['SchemaDiffers'],
   'test/contract/loop/only-pod.test.ts': ['NotWorthOutage', 'StaleState'],
   'test/contract/soak/stuck-workers.test.ts': ['WorkerStalled', 'WorkerBusy', 'WorkerLacksServer'],

@@ -72,6 +72,7 @@ const install = (web: Json, server: RevertStage['server'], hasPooler: boolean): 
 
 export const backendStage = async ({
   hasPooler = false,
+  hasStrayErrors = true,
   usualCores,
   readsLogs = true,
   adjust,
@@ -98,7 +99,8 @@ export const backendStage = async ({
     const [pods, nowMs] = [cluster.podsOf(name).filter(({ process }) => process), clock.wallMs()];
     for (const pod of pods) {
       const line = faults[name]?.(pod);
-      if (nowMs % 7_000 === 0) logs.write(pod, nowMs, 'ERROR authentication failed for a visitor');
+      if (hasStrayErrors && nowMs % 7_000 === 0)
+        logs.write(pod, nowMs, 'ERROR authentication failed for a visitor');
       logs.write(pod, nowMs, line || 'INFO done');
     }
     const failing = pods.filter((pod) => faults[name]?.(pod) !== undefined);

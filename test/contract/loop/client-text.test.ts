@@ -3,6 +3,7 @@
 import { expect, it } from 'vitest';
 import { bodyOf, line } from '../../bench/rca/stage.ts';
 import { ofLength } from '../../length.ts';
+import { say } from '../../model/people.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { backendStage } from './backend-stage.ts';
 
@@ -25,6 +26,19 @@ it.each(
   ),
 )('blames no backend, and asks for nothing, if a few requests fail with: %s', async (text) => {
   expect(await outcomeOf(0.15, text)).toEqual(['web', 'Wait']);
+});
+
+it('tries no backend for that text, even after a new pod of the client has failed too', async () => {
+  const { stage, faults, shares, diagnoses, requests } = await backendStage({
+    hasPooler: true,
+    hasStrayErrors: false,
+  });
+  faults['web'] = () => 'ERROR invalid coupon: dial tcp pooler:5432: i/o timeout';
+  shares['web'] = () => 0.15;
+  await stage.run(900, () => stage.records[0]?.status?.phase === 'AwaitingApproval');
+  say(stage.server, stage.records[0]);
+  await stage.run(180);
+  expect([diagnoses()[0].restart.check, ...requests()]).toEqual(['NoSecondClue', 'try web Undone']);
 });
 
 it.each([
