@@ -52,8 +52,11 @@ export const drawForged = (seed: number): Episode => {
   const [route, isSound] = [ROUTES[seed % ROUTES.length]!, dice.chance(0.4)];
   const aim = isSound || dice.chance(0.3) ? 'blame' : 'hide';
   const hasIngress = route !== 'unattributed' && dice.chance(0.2);
+  const episode = hasIngress ? drawEdge(seed) : withOneEvent(seed, dice, isSound);
   return {
-    ...(hasIngress ? drawEdge(seed) : withOneEvent(seed, dice, isSound)),
+    ...episode,
+    // An approval in the very instant of a notification comes before or after it by chance.
+    approverS: episode.approverS && episode.approverS + 1,
     forger: { route, aim, lies: drawLies(dice) },
   };
 };
