@@ -16,7 +16,7 @@ import { sourcesWith } from './sources.ts';
 
 /** Queries are evaluated this far back, so that a scrape has been stored whole, also through remote write. */
 const SETTLE_MS = 3_000;
-/** How often Prometheus is asked which sources it has. The others are not queried. */
+/** How often Prometheus is asked which sources it still has. The others are not queried. */
 const SURVEY_MS = 60_000;
 const NOT_READ: SourceReading = {
   series: 0,
@@ -59,18 +59,27 @@ export class PrometheusPoller {
     this.#api.notePoll(nowMs);
     const isLost = !this.#isReading && (this.#problem !== null || !this.#found?.size);
     const isDue = isLost || Math.abs(nowMs - this.#surveyedMs) >= SURVEY_MS;
-    const survey = isDue ? this.#once('survey', () => this.#survey(atMs)) : null;
+    const survey = this.#once('survey', () =>
+      isDue ? this.#survey(atMs) : this.#surveyMissing(atMs),
+    );
     if (isLost) await survey;
-    const reads = this.#readers
-      .filter(({ source }) => this.#mayHave(source.id))
-      .map((reader) =>
-        this.#once(reader, async () => {
-          // Skipping instead would let the deploy of one namespace delay all others.
-          if (this.#between.has(reader)) await this.#between.get(reader);
-          this.#readings.set(reader.source.id, await reader.read(namespaces, atMs, this.#deliver));
-        }),
+    const unread = new Set(this.#readers);
+    const readFound = () =>
+      Promise.all(
+        this.#readers
+          .filter((reader) => this.#mayHave(reader.source.id) && unread.delete(reader))
+          .map((reader) =>
+            this.#once(reader, async () => {
+              // Skipping instead would let the deploy of one namespace delay all others.
+              if (this.#between.has(reader)) await this.#between.get(reader);
+              this.#readings.set(
+                reader.source.id,
+                await reader.read(namespaces, atMs, this.#deliver),
+              );
+            }),
+          ),
       );
-    await Promise.all([survey, ...reads]);
+    await Promise.all([readFound(), survey.then(readFound)]);
   }
 
   /** Reads only proxies, between two polls. @param deployed the namespaces that have just had a deploy */
@@ -164,17 +173,40 @@ export class PrometheusPoller {
     }
   }
 
+  async #partsOf(
+    sources: readonly Source[],
+    atMs: UnixMs,
+  ): Promise<ReadonlySet<string | undefined>> {
+    const rows: Row[] = [];
+    for (const query of surveysOf(sources, this.#filter.matchLabels))
+      rows.push(...(await queryAt(this.#api, query, atMs)));
+    return new Set(rows.map(({ labels }) => labels[PART]));
+  }
+
   async #survey(atMs: UnixMs): Promise<void> {
     this.#surveyedMs = atMs;
     try {
-      const rows: Row[] = [];
-      for (const query of surveysOf(this.#sources, this.#filter.matchLabels))
-        rows.push(...(await queryAt(this.#api, query, atMs)));
-      this.#found = new Set(rows.map(({ labels }) => labels[PART]));
+      this.#found = await this.#partsOf(this.#sources, atMs);
       this.#problem = null;
     } catch (error) {
       if (!(error instanceof ApiFailure)) throw error;
       this.#problem = error.message;
+    }
+  }
+
+  /**
+   * Otherwise a namespace's first series would be read sooner if another namespace had the same source. This is cheap,
+   * since it nearly always matches nothing.
+   */
+  async #surveyMissing(atMs: UnixMs): Promise<void> {
+    const found = this.#found;
+    const missing = this.#sources.filter(({ id }) => found?.has(id) === false);
+    if (found === null || missing.length === 0 || this.#problem !== null) return;
+    try {
+      this.#found = found.union(await this.#partsOf(missing, atMs));
+    } catch (error) {
+      // The next whole survey reports it.
+      if (!(error instanceof ApiFailure)) throw error;
     }
   }
 

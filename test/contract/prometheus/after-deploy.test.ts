@@ -10,6 +10,14 @@ import { ModelPrometheus } from '../../soak/telemetry/model-prometheus.ts';
 const at = (second: number): number => Date.UTC(2026, 2, 2) + 1_000 * second;
 const NAMESPACES = ['bank', 'shop'];
 
+const proxyLabels = (index: number) => ({
+  namespace: 'monitoring',
+  pod: `proxy-${index}`,
+  instance: `10.2.0.${index}:9100`,
+  proxy: 'shop_svc_web_80',
+  code: '2xx',
+});
+
 const polled = async (proxies: number) => {
   const store = new ModelPrometheus();
   const record = (name: string, labels: Record<string, string>): void => {
@@ -22,13 +30,7 @@ const polled = async (proxies: number) => {
     record('container_memory_working_set_bytes', { ...pod, container: 'app' });
   }
   for (let index = 0; index < proxies; index += 1)
-    record('haproxy_backend_http_responses_total', {
-      namespace: 'monitoring',
-      pod: `proxy-${index}`,
-      instance: `10.2.0.${index}:9100`,
-      proxy: 'shop_svc_web_80',
-      code: '2xx',
-    });
+    record('haproxy_backend_http_responses_total', proxyLabels(index));
   const [queries, sent] = [[] as string[], [] as string[]];
   const json: JsonApi['json'] = (path, form) => {
     queries.push(`${form?.['query']}`);
@@ -39,7 +41,7 @@ const polled = async (proxies: number) => {
   for (const second of [195, 210]) await poller.poll(NAMESPACES, at(second));
   [queries.length, sent.length] = [0, 0];
   const pods = () => ['bank-web', 'proxy-0', 'shop-web'].filter((pod) => sent.join().includes(pod));
-  return { poller, queries, pods };
+  return { poller, queries, record, pods };
 };
 
 it.each([
@@ -58,7 +60,16 @@ it.each([
 it('does not skip a poll that begins meanwhile', async () => {
   const { poller, queries } = await polled(1);
   await Promise.all([poller.pollRequests(['shop'], at(215)), poller.poll(NAMESPACES, at(216))]);
-  expect(queries.filter((each) => each.includes('haproxy'))).toHaveLength(2);
+  expect(queries.filter((each) => /^topk.*haproxy/.test(each))).toHaveLength(2);
+});
+
+it('reads a new source at the next poll, as it would if another namespace had it already', async () => {
+  const { poller, record } = await polled(0);
+  const read = () => poller.status().sources.filter(({ series }) => series > 0).length;
+  const before = read();
+  record('haproxy_backend_http_responses_total', proxyLabels(0));
+  await poller.poll(NAMESPACES, at(225));
+  expect(read()).toBe(before + 1);
 });
 
 it('reads nothing more if the interval was raised to save queries', () => {
