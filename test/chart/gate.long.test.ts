@@ -159,7 +159,7 @@ describe.skipIf(skip !== undefined)('gate', () => {
           ({ metadata }: { metadata: { annotations: Record<string, string> } }) =>
             metadata.annotations['rollout.argoproj.io/revision'] === `${revision}`,
         ).status;
-        return !['Pending', 'Running'].includes(phase) && phase;
+        return !['', 'Pending', 'Running'].includes(phase) && phase;
       });
     };
     expect(await analysed('bad-2', 2)).toBe('Failed');
