@@ -78,7 +78,15 @@ it.concurrent.each(CASES)(
 
     const deploys = next === 'repeat' ? 2 : 1;
     for (let count = 0; count < deploys; count += 1) {
-      const [, { spec }] = await Promise.all([upgrade(bad), shops.approve(name)]);
+      const approve = async () => {
+        // A quick approval would take the values back before the operator has looked at them.
+        if (count > 0)
+          await shops.until(name, 'the return is reported', (_, actions) =>
+            actions.some(({ status }) => status?.changeReturned),
+          );
+        return shops.approve(name);
+      };
+      const [, { spec }] = await Promise.all([upgrade(bad), approve()]);
       expect(spec.revert?.objects.map((each) => each.name).sort()).toEqual([
         'settings',
         ...workloads,
@@ -86,10 +94,6 @@ it.concurrent.each(CASES)(
       expect(spec.approvalReason).toContain(`helm rollback shop REVISION -n ${name}`);
       expect(await state()).toEqual(before);
     }
-    if (next === 'repeat')
-      await shops.until(name, 'the return is reported', (_, actions) =>
-        actions.some(({ status }) => status?.changeReturned),
-      );
     if (next === 'rollback') {
       await helm('rollback', 'shop', '--wait');
       expect(await state()).toEqual(before);

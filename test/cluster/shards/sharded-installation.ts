@@ -86,6 +86,8 @@ export class ShardedInstallation {
       namespace: NAMESPACE,
       args: [
         ...listAt(container, 'args').map(String),
+        // The processes share one loopback, so each answers queries on its own HTTP port.
+        '--query-address=',
         `--identity=${identity}`,
         '--resource-metrics-interval=1s',
         ...flags,

@@ -154,9 +154,12 @@ class RunningOperator implements OperatorProcess {
 
   #read(logFile: string): Promise<OperatorProcess['ports']> {
     const file = createWriteStream(logFile, { flags: 'a' });
+    // As it is, since an error at the start is not a line of the log.
+    let end = '';
     return new Promise((resolve, reject) => {
       this.#child.stderr?.setEncoding('utf8').on('data', (chunk: string) => {
         file.write(chunk);
+        end = (end + chunk).slice(-4_000);
         const lines = (this.#rest + chunk).split('\n');
         this.#rest = lines.pop() ?? '';
         this.#lines.push(...lines.flatMap(parsed));
@@ -171,8 +174,7 @@ class RunningOperator implements OperatorProcess {
       });
       void this.exited.then((code) => {
         file.end();
-        const end = this.#lines.slice(-20).map((line) => JSON.stringify(line));
-        reject(new Error(`the operator ended with ${code}:\n${[...end, this.#rest].join('\n')}`));
+        reject(new Error(`the operator ended with ${code}:\n${end}`));
       });
     });
   }
