@@ -244,7 +244,10 @@ describe.skipIf(skip !== undefined)('the chart on a real node', () => {
     }
     // The viewer may list the pods, so it is the port-forward that is refused.
     expect(viewer[0]).toContain('resource "pods/portforward"');
-    expect(findings).not.toContainEqual(expect.objectContaining({ state: 'warning' }));
+    // This installation has no policy.
+    expect((findings as { state: string }[]).filter(({ state }) => state === 'warning')).toEqual([
+      { state: 'warning', says: expect.stringContaining('recommendedPolicy.enabled') },
+    ]);
   });
 
   it('serves series to the console through a port-forward, and names the user who lacks the Role', async () => {
