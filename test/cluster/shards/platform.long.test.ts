@@ -65,7 +65,17 @@ beforeAll(async () => {
   const values =
     'replicas=0,shards.names={a,b},lease.duration=30s,lease.renewDeadline=25s,recommendedPolicy.mode=Auto,rbac.rollback=true';
   await mustHelm(
-    ['install', 'homeostat', CHART, '-n', NAMESPACE, '--create-namespace', '--set', values],
+    [
+      'install',
+      'homeostat',
+      CHART,
+      '-n',
+      NAMESPACE,
+      '--create-namespace',
+      '--wait=legacy',
+      '--set',
+      values,
+    ],
     cluster.kubeconfigPath,
   );
   await apply(cluster, [
