@@ -164,7 +164,12 @@ beforeAll(async () => {
           actions: [
             {
               name: 'back',
-              rollback: { startupGrace: '1s', ...(name !== 'stored' && { argoRollouts: 'Allow' }) },
+              // Simulated pods have no log that could rule out a migration.
+              rollback: {
+                startupGrace: '1s',
+                afterMigration: 'Allow',
+                ...(name !== 'stored' && { argoRollouts: 'Allow' }),
+              },
             },
           ],
         }),
