@@ -34,13 +34,19 @@ export const gunicornImage = async (): Promise<string> => {
   const native = modules.flatMap((each) =>
     'from' in each && /\/(_ssl|zlib|_ctypes|_message)\..*so$/.test(each.path) ? each.from : [],
   );
+  // A Python with libraries of its own finds them relative to itself.
+  const libraries = (await Promise.all([python, ...native].map(linkedLibraries)))
+    .flat()
+    .map((each) =>
+      each.path.includes('/../') ? { ...each, path: join('usr/lib', basename(each.path)) } : each,
+    );
   return packImage({
     name: IMAGE,
     user: '0:0',
     entrypoint: ['/usr/bin/python3', '/app/instrument', '/usr/bin/python3', '-m', 'gunicorn'],
     tree: eachOnce([
       { path: 'usr/bin/python3', from: python, mode: 0o755 },
-      ...(await Promise.all([python, ...native].map(linkedLibraries))).flat(),
+      ...libraries,
       ...modules,
       { path: 'app/instrument', from: join(venv, 'bin/opentelemetry-instrument') },
       { path: 'app/pool.py', from: join(import.meta.dirname, 'pool.py') },
