@@ -67,7 +67,8 @@ const until = (name: Name, path: string, value: string) =>
 const manifests = (name: Name, tag: string): readonly object[] => {
   const deployment = webDeployment(SHOP, name);
   const { metadata, spec } = deployment;
-  Object.assign(spec.template.spec.containers[0]!, { image: `web:${tag}` });
+  // Workloads that get the same image would count as one release.
+  Object.assign(spec.template.spec.containers[0]!, { image: `${name}:${tag}` });
   if (tag === 'stuck') Object.assign(spec.template.spec, { nodeSelector: { there: 'is-none' } });
   const strategy = STRATEGIES[name];
   if (name !== 'referring') return [{ ...ARGO, metadata, spec: { ...spec, strategy } }];
@@ -97,7 +98,7 @@ const crash = async (name: Name) => {
   const now = new Date(Date.now() + 1_000).toISOString();
   const status = {
     name: 'web',
-    image: 'web:bad',
+    image: `${name}:bad`,
     imageID: '',
     ready: true,
     restartCount: 3,
@@ -164,12 +165,7 @@ beforeAll(async () => {
           actions: [
             {
               name: 'back',
-              // Simulated pods have no log that could rule out a migration.
-              rollback: {
-                startupGrace: '1s',
-                afterMigration: 'Allow',
-                ...(name !== 'stored' && { argoRollouts: 'Allow' }),
-              },
+              rollback: { startupGrace: '1s', ...(name !== 'stored' && { argoRollouts: 'Allow' }) },
             },
           ],
         }),
@@ -211,7 +207,7 @@ const isRolledBack = async (name: Name) => {
     currentPodHash: stable,
   });
   expect(JSON.parse(await actionOf(name, '.spec.intents[0].body'))).toEqual([
-    { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'web:good' },
+    { op: 'replace', path: '/spec/template/spec/containers/0/image', value: `${name}:good` },
   ]);
   const why = await runCommand(process.execPath, [
     'src/cli/main.ts',
@@ -222,7 +218,7 @@ const isRolledBack = async (name: Name) => {
     '--kubeconfig',
     cluster.kubeconfigPath,
   ]);
-  expect(why.stdout, why.stderr).toContain('web runs web:bad');
+  expect(why.stdout, why.stderr).toContain(`web runs ${name}:bad`);
   // The next deploy meets no conflict, and pauses as usual.
   await release(name, 'fixed');
 };
