@@ -28,6 +28,13 @@ export const deployerFields = {
 export const deploySchema = z
   .object({
     ...deployerFields,
+    helm: z
+      .object({
+        from: z.int32().min(1).describe('The revision before it.'),
+        to: z.int32().min(1).describe('The revision that it made.'),
+      })
+      .optional()
+      .describe('The revisions of its Helm release, if kube-state-metrics shows them.'),
     time: timeSchema.describe('Its first write.'),
     lastTime: timeSchema.describe('Its last write.'),
     objects: atomicList(

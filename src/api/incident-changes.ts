@@ -20,9 +20,9 @@ const name = z.string().max(CHANGE_LIMITS.name);
 
 const changeSchema = z.object({
   type: word.describe(
-    `${Object.keys(CHANGE_KINDS).join(', ')}; or Secret, which is not read, and is only one to check.`,
+    `${Object.keys(CHANGE_KINDS).join(', ')}. A Secret without \`operation\` was not seen to change, and is only one to check.`,
   ),
-  kind: word.describe('Kind of the object, or FeatureFlag.'),
+  kind: word.describe('Kind of the object, FeatureFlag, or Helm for a release.'),
   name: name.describe('Name of the object, or key of the flag.'),
   operation: word.optional().describe('Created, Updated, Deleted or Recreated.'),
   fields: atomicList(z.string().max(CHANGE_LIMITS.field), { max: CHANGE_LIMITS.fields }).describe(

@@ -18,6 +18,13 @@ export const CHANGE_KINDS = {
   NetworkPolicy: 'NetworkPolicies',
   Quota: 'quotas',
   Node: 'taints and cordons',
+  Autoscaler: 'HorizontalPodAutoscalers',
+  /** A field that no other kind covers, such as a workload's strategy, a Service's annotation or a disruption budget. */
+  Settings: 'other fields',
+  /** Seen through kube-state-metrics. It has no fields, because Secrets are never read. */
+  Secret: 'Secrets',
+  /** Seen through kube-state-metrics. Its object has the kind `Helm`, and its one field is `revision`. */
+  Release: 'Helm revisions',
 } as const;
 
 export type ChangeKind = keyof typeof CHANGE_KINDS;

@@ -26,9 +26,29 @@ export interface DeploySpan extends Deployer {
   readonly toMs: UnixMs;
 }
 
+/** The revision of a Helm release before a deploy, and the one that the deploy has made. */
+export interface HelmRevisions {
+  readonly from: number;
+  readonly to: number;
+}
+
 export interface Deploy extends DeploySpan {
   readonly changes: readonly ObservedChange[];
+  /** Known if `changes` has a `Release`. */
+  readonly helm?: HelmRevisions | undefined;
 }
+
+/** Returns the revisions before the first and after the last `Release` among the changes of one Helm release. */
+export const helmRevisionsIn = (changes: readonly ObservedChange[]): HelmRevisions | undefined => {
+  const revisions = changes
+    .filter(({ kind }) => kind === 'Release')
+    .flatMap(({ fields }) => fields);
+  if (revisions.length === 0 || revisions.some(({ from }) => from === undefined)) return undefined;
+  return {
+    from: Math.min(...revisions.map(({ from }) => Number(from))),
+    to: Math.max(...revisions.map(({ to }) => Number(to))),
+  };
+};
 
 export interface ServingHistory {
   /** Returns whether the changed object stayed healthy, before `untilMs`, for long enough that a fault would have shown. */
@@ -144,10 +164,11 @@ export const deploysIn = (
     (change) =>
       deploys.findLast((deploy) => isDuring(change, deploy) && mayShareOrigin(deploy, change)),
   );
-  return deploys.map((deploy) => ({
-    ...deploy,
-    changes: [...deploy.changes, ...(withoutManager.get(deploy) ?? [])],
-  }));
+  return deploys.map((deploy) => {
+    const helm = helmRevisionsIn(deploy.changes);
+    const changes = [...deploy.changes, ...(withoutManager.get(deploy) ?? [])];
+    return { ...deploy, changes, ...(helm && { helm }) };
+  });
 };
 
 /** For example: `Helm release shop (chart shop-1.4.0)`. */

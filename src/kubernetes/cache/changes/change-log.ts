@@ -67,6 +67,8 @@ const SKEW_MS = 5_000;
 /** A ConfigMap is read about this often. */
 const POLL_MS = 60_000;
 const MAX_READERS = 64;
+/** A cluster is complete without kube-state-metrics, and no check relies on the absence of these changes. */
+const NEVER_MISSED: readonly ChangeKind[] = ['Autoscaler', 'Settings', 'Secret', 'Release'];
 
 export class ChangeLog {
   readonly jobs = new SeenJobs();
@@ -260,6 +262,7 @@ export class ChangeLog {
   /** The kinds of which a change that reaches a workload may be missing between two times. */
   unknown(workload: Workload, fromMs: UnixMs, toMs: UnixMs): readonly ChangeKind[] {
     return (Object.keys(CHANGE_KINDS) as ChangeKind[]).filter((kind) => {
+      if (NEVER_MISSED.includes(kind)) return false;
       const namespace = kind === 'Node' ? '' : workload.namespace;
       if (this.#entries.droppedMs(namespace, kind) >= fromMs) return true;
       if (kind === 'ConfigMap') return !this.#wereRead(workload, fromMs, toMs);
@@ -310,6 +313,7 @@ export class ChangeLog {
     return {
       workload,
       workloadRef: facts?.argo?.workloadRef,
+      origin: templateIn(this.snapshot(workload)).origin ?? undefined,
       pods,
       labels: pods.length === 0 && facts ? [facts.podLabels] : pods.map((pod) => pod.facts.labels),
       uses: usesOf(pods),

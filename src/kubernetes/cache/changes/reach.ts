@@ -21,6 +21,7 @@ export interface Reached {
   readonly workload: ObjectName;
   /** Where an Argo Rollout has its template. */
   readonly workloadRef?: Pick<ObjectName, 'kind' | 'name'> | undefined;
+  readonly origin?: Origin | undefined;
   readonly pods: readonly ObservedPod[];
   /** Of each pod; without pods, of its selector. */
   readonly labels: readonly Labels[];
@@ -90,21 +91,35 @@ type Rule = (entry: ScopedChange, reached: Reached) => boolean;
 const isItself: Rule = ({ change }, { workload }) => keyOf(change.object) === keyOf(workload);
 const selectsIt: Rule = ({ scopes }, reached) => scopes.some(({ pods }) => selects(pods, reached));
 
+const namesIt: Rule = ({ scopes }, { workload }) =>
+  scopes.some((each) => each.workload === keyOf(workload));
+const isUsed: Rule = ({ change }, reached) => usesOfChange(change, reached).length > 0;
+
+// The name counts too: a selector that was already wrong when it was first seen matches nothing.
+const isItsService: Rule = (entry, reached) =>
+  selectsIt(entry, reached) || entry.change.object.name === reached.workload.name;
+
+const routesToIt: Rule = ({ scopes }, reached) =>
+  scopes
+    .flatMap(({ services = [] }) => services.map((name) => reached.selectorOf(name)))
+    .some((matchLabels) => selects(matchLabels && { matchLabels }, reached));
+
 export const REACHES: Readonly<Record<ChangeKind, Rule>> = {
   Template: ({ change }, { workload, workloadRef = workload }) =>
     [workload, workloadRef].map(keyOf).includes(keyOf(change.object)),
   Replicas: isItself,
-  ConfigMap: ({ change }, reached) => usesOfChange(change, reached).length > 0,
-  Flag: ({ scopes }, { workload }) => scopes.some((each) => each.workload === keyOf(workload)),
-  // The name counts too: a selector that was already wrong when it was first seen matches nothing.
-  Service: (entry, reached) =>
-    selectsIt(entry, reached) || entry.change.object.name === reached.workload.name,
-  Route: ({ scopes }, reached) =>
-    scopes
-      .flatMap(({ services = [] }) => services.map((name) => reached.selectorOf(name)))
-      .some((matchLabels) => selects(matchLabels && { matchLabels }, reached)),
+  ConfigMap: isUsed,
+  Secret: isUsed,
+  Flag: namesIt,
+  Autoscaler: namesIt,
+  Service: isItsService,
+  Route: routesToIt,
   NetworkPolicy: selectsIt,
   Quota: () => true,
+  Settings: (entry, reached) =>
+    [isItself, selectsIt, routesToIt, namesIt].some((rule) => rule(entry, reached)),
+  Release: ({ change: { object } }, { origin }) =>
+    origin?.kind === 'Helm' && origin.namespace === object.namespace && origin.name === object.name,
   // A pod that keeps running on a node is not affected by its cordon.
   Node: ({ change: { object, atMs }, scopes }, { pods }) =>
     pods.some(({ facts, readySinceMs }) =>

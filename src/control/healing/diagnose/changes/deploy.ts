@@ -7,7 +7,11 @@
 import { type IncidentDeploy, MAX_DEPLOY_OBJECTS } from '../../../../api/deploy.ts';
 import { CHANGE_LIMITS, type IncidentChange } from '../../../../api/incident-changes.ts';
 import { imagesIn, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
-import { type Deploy, isSameDeployer } from '../../../../base/domain/diagnosis/deploy.ts';
+import {
+  type Deploy,
+  helmRevisionsIn,
+  isSameDeployer,
+} from '../../../../base/domain/diagnosis/deploy.ts';
 import { migrationAmong, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -63,11 +67,13 @@ export const deployOf = (
     fromMs: first.fromMs,
     release: origin?.name,
   })?.name;
+  const helm = helmRevisionsIn(changes);
   const step = withRestart(undoStep(first, namespace), changes);
   const undo = migration ? afterMigration(`Job ${migration}`, step, namespace) : step;
   return {
     manager: first.manager.slice(0, CHANGE_LIMITS.manager),
     ...(origin && { origin }),
+    ...(helm && { helm }),
     time: timeText(first.fromMs),
     lastTime: timeText(toMs),
     objects: objects.slice(0, MAX_DEPLOY_OBJECTS),
