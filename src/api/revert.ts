@@ -52,6 +52,23 @@ const writtenFieldSchema = z.object({
 
 export type WrittenField = z.output<typeof writtenFieldSchema>;
 
+const helmRollbackSchema = z
+  .object({
+    release: objectNameSchema.describe('Name of the release, in the same namespace.'),
+    badRevision: z.int32().min(1).optional().describe('The revision that is undone, if known.'),
+    healthyRevision: z.int32().min(1).optional().describe('The revision to return to, if known.'),
+    healthyBefore: timeSchema.describe(
+      'The healthy revision is the last one from before this time.',
+    ),
+    deployedAt: timeSchema.describe('When the revision that is undone last changed an object.'),
+    unrestorable: atomicList(z.string().max(317), { max: MAX_REVERTED }).describe(
+      'What the release has changed and the operator cannot restore, as `Kind/name`.',
+    ),
+  })
+  .describe(
+    "Set if `kubectl homeostat approve` rolls a Helm release back, with the approver's own `helm`. The operator then only replaces pods.",
+  );
+
 /** Schema of `HealingAction.spec.revert`. */
 export const revertSchema = z
   .object({
@@ -64,6 +81,7 @@ export const revertSchema = z
     takesBack: objectNameSchema
       .optional()
       .describe('The earlier revert, after which more requests failed, that this one takes back.'),
+    helm: helmRollbackSchema.optional(),
     objects: writtenObjectsSchema().describe(
       'Every object that is written. An approval must name them all.',
     ),

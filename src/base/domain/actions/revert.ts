@@ -61,7 +61,22 @@ export interface Dependent {
   readonly sinceMs: UnixMs;
 }
 
+/** A rollback that the plugin runs with the approver's own `helm`, because Homeostat cannot restore all of a release. */
+export interface HelmRollback {
+  readonly release: string;
+  /** The revision that is undone, and the one to return to. Both are known only from kube-state-metrics. */
+  readonly badRevision?: number | undefined;
+  readonly healthyRevision?: number | undefined;
+  /** When the undone deploys began and ended, in RFC 3339. Without numbers, the plugin finds the revisions by these. */
+  readonly healthyBefore: string;
+  readonly deployedAt: string;
+  /** What the release has changed and Homeostat cannot restore, as `Kind/name`. */
+  readonly unrestorable: string[];
+}
+
 export interface RevertProposal {
+  /** If set, Homeostat writes none of `objects`. They only show the checks what Helm will restore. */
+  readonly helm?: HelmRollback;
   readonly objects: readonly ChangedObject[];
   /** What was changed, as a clause without confidential values. */
   readonly summary: string;
