@@ -103,9 +103,9 @@ describe('a shift alone', () => {
 });
 
 describe('a shift after a change', () => {
-  it('asks to undo a deploy, whatever is waived', async () => {
+  it.each([undefined, 403])('asks to undo a deploy, whatever is waived (%s)', async (code) => {
     const episode = {
-      ...shifted({ source: 'pods', beside: 'upgrade' }),
+      ...shifted({ source: 'pods', beside: 'upgrade' }, code),
       waive: ['UndoesDeploy', 'NotSideBySide'],
     };
     const { fixes } = await outcomeOf(episode);
@@ -113,7 +113,6 @@ describe('a shift after a change', () => {
   });
 
   it.each([
-    ['upgrade', 403],
     ['scale', 302],
     ['backend-restart', 409],
   ] as const)('pages after a %s with status %i, without a fix', async (beside, code) => {

@@ -42,8 +42,6 @@ const FAULTS: [string, Event[], string, string?][] = [
   ['another host', [event('denial host')], 'Ingress', 'spans'],
   ['a middleware that does not exist', [event('denial middleware', 404)], 'Ingress'],
   ['a redirect loop', [event('denial middleware', 308)], 'Ingress'],
-  ['an image that forbids its pages', [event('denial image', 403)], 'Deployment'],
-  ['a wrong API key', [event('denial setting', 401)], 'ConfigMap', 'spans'],
   ['a proxy without routes', [event('bad-proxy no-routes')], 'Deployment', 'metrics'],
   ['an allow list that sees no client', [event('bad-proxy allow-list')], 'Service'],
 ];
@@ -124,6 +122,8 @@ describe.each([
     [
       ['image', 404, 'deployments', 'metrics'],
       ['setting', 302, 'configmaps'],
+      ['image', 403, 'deployments', 'metrics'],
+      ['setting', 401, 'configmaps', 'spans'],
     ] as const
   ).filter(isRun))
     it(`asks to undo the ${variant} after which requests get ${status}`, async () => {
@@ -136,6 +136,7 @@ describe.each([
         records.find((each) => each.object.status?.phase === 'AwaitingApproval')?.object ?? {};
       expect(spec?.revert?.objects).toContainEqual(expect.objectContaining({ resource }));
       expect(spec?.approvalReason).toContain(`${status}`);
+      expect(spec?.approvalCase?.reasons).toContain('MayBeIntended');
     });
 
   if (IS_LONG || source === 'spans')

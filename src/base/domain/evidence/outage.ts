@@ -124,18 +124,11 @@ export const isLoneShift = (
   outage: { readonly shift?: { readonly corroboration?: unknown } | undefined } | undefined,
 ): boolean => outage?.shift !== undefined && outage.shift.corroboration === undefined;
 
-/** The statuses of a security control or a rate limit. HAProxy reports all of 4xx as 400. */
-const CONTROL_STATUSES = [400, 401, 403, 407, 429, 451];
-
-/**
- * Returns whether a workload responds with 404 or a redirect since a deploy, or after a shift with any such status. A
- * 401 or 403 does not count: it may be a security control, which Homeostat never lifts.
- */
+/** Returns whether the good responses have stopped, or become fewer, since a deploy. That may be what it was for. */
 export const hasLostPages = (outage: Outage | undefined): boolean => {
-  const { reason, shift, status, isUnexplained } = outage ?? {};
-  if (shift)
-    return shift.corroboration?.type === 'Deploy' && !CONTROL_STATUSES.includes(shift.status);
-  return reason === RESPONSES_STOPPED && !isUnexplained && (status === 404 || isRedirect(status));
+  const { reason, shift, isUnexplained } = outage ?? {};
+  if (shift) return shift.corroboration?.type === 'Deploy';
+  return reason === RESPONSES_STOPPED && !isUnexplained;
 };
 
 /** Returns whether no request reaches the workload. */

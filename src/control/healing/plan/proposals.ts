@@ -123,20 +123,20 @@ const isStoppedResponses = ({ outage }: Evidence): boolean => restsOnResponses(o
 
 /**
  * Someone may have stopped the responses on purpose, so every fix needs approval. Unless other requests fail too, only
- * two fixes remain: to undo a deploy that has lost its pages, and to restart a stuck backend or worker.
+ * two fixes remain: to undo the deploy that stopped them, and to restart a stuck backend or worker.
  */
 const forStoppedResponses = (offer: Offer, { symptoms, assessment }: AssessedCase): Offer => {
   const hasFailures = symptoms.some(
     (each) => !isStoppedResponses(each) && !DELAY_DETECTORS.includes(each.detector),
   );
-  const mayRevert = symptoms.filter(isStoppedResponses).every(({ outage }) => hasLostPages(outage));
-  const plans = offer.plans.filter(({ revert, trial }) => {
+  const mayUndo = symptoms.filter(isStoppedResponses).every(({ outage }) => hasLostPages(outage));
+  const plans = offer.plans.filter(({ step, trial }) => {
     const restartsBackend = Boolean(trial?.client);
-    return hasFailures || (revert && mayRevert) || restartsBackend;
+    return hasFailures || (isUndo(step.action) && mayUndo) || restartsBackend;
   });
   // No fix is possible here, so the offer also loses its `wait` and `restart`, which would suggest that one may come.
   const mayRestart = assessment.decision?.check === 'WorkerStalled';
-  if (!hasFailures && !mayRevert && !mayRestart && plans.length === 0)
+  if (!hasFailures && !mayUndo && !mayRestart && plans.length === 0)
     return { policy: offer.policy, plans };
   return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
 };

@@ -226,7 +226,7 @@ const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null):
   if (restsOnResponses(outage) && !outage?.isUnexplained)
     return open(
       'NoRemedy',
-      'this is only reported, because the change may be meant to deny these requests',
+      'no action of the policy undoes this change, which may be meant to deny these requests',
     );
   if (outage !== undefined)
     return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');

@@ -119,13 +119,13 @@ const otherReaders = (
   );
 };
 
-/** Warns that pages which now respond with an error status may have been removed on purpose. */
+/** Warns that pages which now respond with an error status may have been removed or denied on purpose. */
 const withdrawnPages = ({ context }: Scope): string | false => {
   const { outage } = context.symptoms.find((each) => hasLostPages(each.outage)) ?? {};
   const { status } = outage?.shift ?? outage ?? {};
   return (
     status !== undefined &&
-    `requests get status ${status}: if the deploy was meant to remove these pages, move them or put them behind a login, the revert publishes them again`
+    `requests get status ${status}: if the deploy was meant to deny them, or to remove or move these pages, the undo lets them through again`
   );
 };
 

@@ -119,8 +119,8 @@ export class StopWatch {
     const known = this.#findings.get(uid)?.finding;
     // ConfigMaps are polled, so an edit is found later than the rollout that came with it. It is then the better cause.
     const isBetter = blame?.change?.kind === 'ConfigMap' && known?.object?.kind !== 'ConfigMap';
-    // A finding with a status may lead to an undo. But a 401 or 403 on any route may be intended, so it replaces that
-    // finding, and no undo is offered.
+    // A finding with a status may lead to an undo. A 401 or 403 on any route replaces that finding, so that the request
+    // warns of the denial.
     const isDenied = known?.status !== undefined && DENIALS.includes(stop.status);
     if (!isWatched(uid) || (known && !isBetter && !isDenied)) return;
     const finding = blame
