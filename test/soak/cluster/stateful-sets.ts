@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The StatefulSet controller with `OrderedReady` and `RollingUpdate`. Source: kubernetes, pkg/controller/statefulset.
+ * The StatefulSet controller with `OrderedReady` and `RollingUpdate` or `OnDelete`. Source: kubernetes, pkg/controller/statefulset.
  *
  * Left out: scaling down, partitions, `minReadySeconds`, the history limit, and the claims as objects.
  */
@@ -93,7 +93,7 @@ export const syncStatefulSet = (
     serial();
     server.put(PODS, podOf(set, awaited.name, updateRevision));
   }
-  if (!awaited && outdated)
+  if (!awaited && outdated && spec.updateStrategy?.type !== 'OnDelete')
     server.update(PODS, outdated.metadata, (pod) => markDeleted(pod, clock.wallMs()));
   const currentRevision =
     awaited || outdated ? (status?.currentRevision ?? updateRevision) : updateRevision;

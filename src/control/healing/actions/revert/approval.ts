@@ -20,11 +20,13 @@ import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { onDeleteWarning } from '../undo/on-delete.ts';
 import { addsSomething } from './edits.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import { gitNote } from './git.ts';
 import {
   editsOf,
+  evictsStuckPods,
   hasStartedSince,
   neededByPrevious,
   needsRestart,
@@ -97,7 +99,7 @@ const consequencesOf = (facts: RevertInput) => [
   ),
   aboutWorkloads(
     facts,
-    (each) => needsRestart(each) && !restarts(each),
+    (each) => needsRestart(each) && !restarts(each) && !evictsStuckPods(each),
     (names) => `restart ${names} yourself afterwards`,
   ),
   aboutWorkloads(
@@ -132,11 +134,12 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
       'DataAtRisk',
       aboutWorkloads(
         facts,
-        (each) => replacesPods(each) && each.peers.some(whyStateful),
+        (each) => (replacesPods(each) || evictsStuckPods(each)) && each.peers.some(whyStateful),
         (names) => `the pods of ${names} may hold data`,
       ),
     ),
     ...workloadsOf(facts).flatMap((each) => [
+      evictsStuckPods(each) && onDeleteWarning(each),
       because('NodeAgent', replacesPods(each) && nodeAtRisk(each)),
       because('PreviousUnproven', unreadableDependencies(neededByPrevious(each), each)),
     ]),

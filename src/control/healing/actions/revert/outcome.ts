@@ -109,7 +109,14 @@ export const settle = (input: SettleInput): SettleResult => {
   const written = [input, ...(input.others ?? [])].filter((each) => isWritten(input, each));
   if (done < record.spec.intents.length)
     return ifDenied(input) ?? settleBeforeNextWrite(input, written);
-  const results = written.map((each) => settleWorkload({ ...input, ...each }));
+  // With `OnDelete`, a pod that is stuck on a ConfigMap is replaced although its workload was not written.
+  const restoresConfigMap = record.spec.revert?.fields?.some(({ kind }) => kind === 'ConfigMap');
+  const results = [input, ...(input.others ?? [])]
+    .filter(
+      (each) =>
+        written.includes(each) || (restoresConfigMap && each.workload?.update.mode === 'OnDelete'),
+    )
+    .map((each) => settleWorkload({ ...input, ...each }));
   // The most urgent result of any workload stands for the whole revert.
   return (
     results.find(({ kind }) => kind === 'obsolete') ??

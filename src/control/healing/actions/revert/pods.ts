@@ -135,7 +135,11 @@ const skippedOf = (facts: RevertInput): NonNullable<Undo['skipped']> => {
 
 /** Describes the revert of one workload for the checks that it shares with `rollback`. */
 export const undoOf = (facts: RevertInput): Undo => {
-  const fromMs = Math.min(...editsOf(facts).map(({ atMs }) => atMs));
+  const editedMs = editsOf(facts).map(({ atMs }) => atMs);
+  // A deploy that has changed only a Secret has no edits.
+  const fromMs = Math.min(
+    ...(editedMs.length > 0 ? editedMs : [facts.revert?.deploy?.fromMs ?? Infinity]),
+  );
   const previous = facts.deploy?.changes.findLast(
     ({ kind, atMs }) => kind === 'Template' && atMs < fromMs - ROUNDING_MS,
   );
@@ -196,14 +200,21 @@ export const needsRestart = (facts: RevertInput): boolean =>
 export const restarts = (facts: RevertInput): boolean =>
   needsRestart(facts) && mayReplace(facts) && mayPromote(facts);
 
+const isOnDelete = ({ workload }: RevertInput): boolean => workload.update.mode === 'OnDelete';
+
+/** Whether a rollout follows. */
 export const replacesPods = (facts: RevertInput): boolean =>
-  restarts(facts) || restoresTemplate(facts);
+  restarts(facts) || (restoresTemplate(facts) && !isOnDelete(facts));
+
+/** Whether the pods need the undo, but only those that fail to start are replaced. */
+export const evictsStuckPods = (facts: RevertInput): boolean =>
+  isOnDelete(facts) && (restoresTemplate(facts) || needsRestart(facts));
 
 /** Whether pods are replaced by pods with the same image tags. */
 export const pullsSameTags = (facts: RevertInput): boolean => {
   const { from, to } = templatesOf(facts);
   return (
-    replacesPods(facts) &&
+    (replacesPods(facts) || evictsStuckPods(facts)) &&
     releaseTraits(null, from).images.join() === releaseTraits(null, to).images.join()
   );
 };

@@ -33,6 +33,7 @@ import { ownedByGit, withSuspendIntent } from './git.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
+  evictsStuckPods,
   liveOf,
   type RevertInput,
   replacesPods,
@@ -272,7 +273,9 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
   // These also apply to a refused revert: the command that a user gets instead would stop pods too.
   ...dataPreconditions(
     (facts: RevertInput) =>
-      replacesPods(facts) || facts.revert?.refusal ? withTimeToUpgrade(undoOf(facts)) : [],
+      replacesPods(facts) || evictsStuckPods(facts) || facts.revert?.refusal
+        ? withTimeToUpgrade(undoOf(facts))
+        : [],
     undoOf,
   ).map(onEveryWorkload),
   onEveryWorkload({
@@ -316,8 +319,8 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     title: "Would the workload's controller roll out a restored template?",
     reason: 'TargetBusy',
     objection: (facts) =>
-      restoresTemplate(facts) && facts.workload.update.mode !== 'Rolling'
-        ? `${facts.workload.ref.name} would not replace its pods (${facts.workload.update.mode}): deploy its previous manifest`
+      restoresTemplate(facts) && facts.workload.update.mode === 'Paused'
+        ? `${facts.workload.ref.name} is paused: resume it first`
         : null,
     manualStep: stepOfOwner,
   }),

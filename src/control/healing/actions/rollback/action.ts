@@ -47,6 +47,7 @@ import {
   suspensionReads,
 } from '../../execute/shared/suspend.ts';
 import { evict, evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
+import { onDeleteWarning } from '../undo/on-delete.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
@@ -116,7 +117,8 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
     argo ? { ...statusWrite, ...promotion(plan) } : null,
   ].filter((each) => each !== null);
   // A StatefulSet does not replace a pod that never became Ready, so such pods are evicted.
-  const stuck = hasOrdinals(kind) ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
+  const waitsForStuckPods = hasOrdinals(kind) && facts.workload.update.mode === 'Rolling';
+  const stuck = waitsForStuckPods ? stuckPods(facts.workload, facts.peers, plan.to.hash) : [];
   return [...patches, ...stuck.map((target) => evict({ target }, 0))]
     .slice(0, MAX_INTENTS)
     .map((intent, seq) => ({ ...intent, seq }));
@@ -166,6 +168,7 @@ const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
 const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Clauses => [
   ...risksOfGoingBack(facts),
   ...outageRisks(facts),
+  onDeleteWarning(facts),
   because('ServiceGap', interruption(facts)),
   doubt,
   because('NoContrast', doubtAboutExits(facts)),

@@ -83,14 +83,11 @@ const withPlan = (check: (plan: RollbackPlan, facts: Facts) => string | null) =>
 };
 
 const controllerBlocked = ({ workload, read }: Facts): string | null => {
-  const { generation, observedGeneration, update, ref } = workload;
+  const { generation, observedGeneration, update } = workload;
   const isReadCurrent = at(read, 'workload', 'metadata', 'generation') === generation;
   if (!isReadCurrent || !(observedGeneration >= generation))
     return 'has a change that its controller has not seen yet';
-  if (update.mode === 'Paused') return 'is paused: resume it first';
-  return update.mode === 'OnDelete'
-    ? `has \`updateStrategy: OnDelete\`, so its pods are not replaced automatically. To roll back manually: ${templateCommand(`kubectl rollout undo ${ref.kind.toLowerCase()}/${ref.name} -n ${ref.namespace}`, at(read, 'workload'))}`
-    : null;
+  return update.mode === 'Paused' ? 'is paused: resume it first' : null;
 };
 
 /** Words the refusal for a template that is back after an undo. If it came from Git, a bot may have committed it. */

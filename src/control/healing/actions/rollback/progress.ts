@@ -24,7 +24,9 @@ export const predict = (facts: ActionFacts): readonly PredictedState[] => {
   const { peers, workload, target } = facts;
   const { desiredReplicas } = workload;
   const plan = writtenPlan(facts);
-  if (typeof plan === 'string') return [peers, peers].map((pods) => ({ pods, desiredReplicas }));
+  // With `OnDelete`, only pods that are not Ready are replaced.
+  if (typeof plan === 'string' || workload.update.mode === 'OnDelete')
+    return [peers, peers].map((pods) => ({ pods, desiredReplicas }));
   const staying = peers.filter(
     ({ templateHash, deleting }) => templateHash === plan.to.hash && !deleting,
   );

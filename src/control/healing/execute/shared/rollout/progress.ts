@@ -7,13 +7,12 @@ import {
   serves,
   type WorkloadFacts,
 } from '../../../../../base/domain/actions/healing.ts';
-import { hasOrdinals, isUndoneByAbort } from '../../../../../base/domain/cluster/workload-kinds.ts';
+import { isUndoneByAbort } from '../../../../../base/domain/cluster/workload-kinds.ts';
 import { durationMs } from '../../../../../base/domain/text/duration.ts';
-import { actionIdOf, revertedAtMs } from '../../../../../kubernetes/objects/healing-action.ts';
+import { actionIdOf } from '../../../../../kubernetes/objects/healing-action.ts';
 import { hasNoClaim, startingWithData } from '../../../../safety/pod-data.ts';
-import { stuckPods } from '../../../diagnose/restart/pods.ts';
-import type { Intent, SettleInput, SettleResult } from '../../action.ts';
-import { evict } from '../writes.ts';
+import type { SettleInput, SettleResult } from '../../action.ts';
+import { evictionOfStuckPod, type Undone } from './stuck-pods.ts';
 
 /** Returns whether all replicas that the rollout covers have the new template and serve. */
 const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean => {
@@ -28,46 +27,19 @@ const isComplete = (workload: WorkloadFacts, pods: readonly PodFacts[]): boolean
   return (
     serving.length >= desiredReplicas &&
     presentReplicas <= desiredReplicas &&
-    updatedReplicas >= desiredReplicas - update.partition
+    // With `OnDelete`, the pods that serve keep their template.
+    (update.mode === 'OnDelete' || updatedReplicas >= desiredReplicas - update.partition)
   );
-};
-
-/** A pod's timestamp is in whole seconds, and comes from a different clock than ours. */
-const CLOCK_SLACK_MS = 5_000;
-
-/**
- * Plans the eviction of a pod of the bad release that got stuck after the rollback was planned. Only the rolling update
- * of a StatefulSet needs that, because it waits for a pod that is not Ready instead of replacing it. Pods that were
- * created after the rollback are left alone.
- */
-const evictionOfStuckPod = (
-  record: SettleInput['record'],
-  workload: WorkloadFacts,
-  pods: readonly PodFacts[],
-): { readonly unblock?: Intent } => {
-  const { mode, revision } = workload.update;
-  if (!hasOrdinals(workload.ref.kind) || mode !== 'Rolling' || revision === '') return {};
-  // Another pod is being replaced. The members of a group may be unready just because of that, so none is evicted now.
-  if (pods.some((pod) => pod.deleting || (!pod.ready && pod.templateHash === revision))) return {};
-  const { spec, status } = record;
-  const revertedMs = revertedAtMs(record) ?? Date.parse(status?.actedAt ?? '');
-  const target = stuckPods(workload, pods, revision).find(
-    ({ createdAtMs }) => createdAtMs <= revertedMs + CLOCK_SLACK_MS,
-  );
-  return target === undefined ? {} : { unblock: evict({ target }, spec.intents.length) };
 };
 
 /**
  * Decides whether the next write may be sent or, after the last write, whether all replicas are updated and Ready.
  * `limits.settle` applies to each pod, and not to the whole rollout.
  */
-export const settleRollout = ({
-  record,
-  workload,
-  pods: observedPods,
-  done,
-  nowMs,
-}: SettleInput): SettleResult => {
+export const settleRollout = (
+  { record, workload, pods: observedPods, done, nowMs }: SettleInput,
+  undone?: Undone,
+): SettleResult => {
   const { spec } = record;
   const next = spec.intents[done];
   const areAllWritesDone = next === undefined;
@@ -115,6 +87,6 @@ export const settleRollout = ({
     kind: 'waiting',
     what: `${updatedReplicas} of ${desiredReplicas} replicas are up to date and ${readyReplicas} are Ready`,
     keepWaiting: isProgressing,
-    ...evictionOfStuckPod(record, workload, pods),
+    ...evictionOfStuckPod(record, workload, pods, undone),
   };
 };
