@@ -26,9 +26,8 @@ export const isPartOf = (
 export const isDeployedByHelm = ({ deploy, changes = [] }: Partial<IncidentStatus> = {}): boolean =>
   [deploy, ...changes].some((each) => originKindOf(each?.manager ?? '') === 'Helm');
 
-/** A Secret is not read, so it is not known to have changed. */
 const suspectsIn = ({ changes = [] }: IncidentStatus): readonly IncidentChange[] =>
-  changes.filter(({ suspect, type }) => suspect && type !== 'Secret');
+  changes.filter(({ suspect }) => suspect);
 
 const mainFields = ({ fields }: IncidentChange): readonly ChangedField[] =>
   fields.map(parseField).filter(({ path }) => !isMinorField(path));
@@ -51,7 +50,8 @@ const editText = (
   isAlone: boolean,
   { diagnosis }: IncidentStatus,
 ): string => {
-  const { kind, name, operation = 'Updated' } = change;
+  const { type, kind, name, operation = 'Updated' } = change;
+  if (type === 'Release') return `Helm release ${name} got a new revision`;
   if (operation !== 'Updated') return `${kind} ${name} was ${operation.toLowerCase()}`;
   const [field, ...more] = mainFields(change).map((each) => ({
     ...each,

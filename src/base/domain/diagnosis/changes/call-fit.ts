@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Tests whether a change can keep calls from arriving: a removed workload, a changed Service, a NetworkPolicy or a
- * route. verdict.ts puts these tests in order. Those named `may...` only make a change a possible cause.
+ * Tests whether a change has cut off the very calls that fail: a removed workload, a changed Service or a NetworkPolicy.
+ * Such a change is named as the cause. verdict.ts puts these tests in order.
  */
-import { isEdit, isPlainRestart, isRemoval } from '../change.ts';
+import { isPlainRestart, isRemoval, type WorkloadChange } from '../change.ts';
 import type { ErrorClass, FaultKind } from '../fault.ts';
 import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { touches } from './outage-fit.ts';
@@ -44,14 +44,10 @@ export const isUnexplained = (fault: FaultFacts): boolean => {
  * The cause may be in any workload. Without traces, a workload's dependencies are unknown, and a program that cannot
  * reach one may exit or fail its probe.
  */
-const mayBeAnywhere = ({ isConfirmed, outage }: FaultFacts): boolean =>
+export const mayBeAnywhere = ({ isConfirmed, outage }: FaultFacts): boolean =>
   !isConfirmed ||
   outage?.isUnexplained === true ||
   ['Crashing', 'KilledByProbe', 'NotReady'].includes(outage?.reason ?? '');
-
-/** A caller with a wrong address or password makes its callee look broken. */
-export const mayMisdial = ({ role, fault }: ChangeCheckInput): boolean =>
-  role === 'caller' && (failsToConnect(fault) || hasError(fault, 'LoginRefused'));
 
 /**
  * The failing calls go to the changed object. For the cause, calls do not say which of its Services they used, so only
@@ -87,7 +83,7 @@ const isUnanswered = (input: ChangeCheckInput): boolean =>
   (input.role !== 'cause' && blamesCallerSetting(input.fault));
 
 /** The change alters where calls end up, or removes their target. */
-const reroutes = ({ change }: ChangeCheckInput): boolean =>
+export const reroutes = (change: WorkloadChange): boolean =>
   isRemoval(change) ||
   (change.kind === 'Service' && touches(change, /selector|ports|type|externalName|TrafficPolicy/));
 
@@ -129,7 +125,7 @@ export const stopsDependency = (input: ChangeCheckInput): boolean => {
  * The latter may have no span, so a fault that nothing else explains is enough there.
  */
 export const cutsOffCalls = (input: ChangeCheckInput): boolean => {
-  if (!reroutes(input)) return false;
+  if (!reroutes(input.change)) return false;
   if (input.role === 'cause')
     return isUnanswered(input) || (isCalled(input) && isGuessedRelease(input));
   return isCalled(input) && (isUnanswered(input) || isUnexplained(input.fault));
@@ -149,54 +145,9 @@ export const precedesCutOff = (input: ChangeCheckInput): boolean => {
     .some((other) => cutsOffCalls({ ...input, ...other }));
 };
 
-/** Requests were already slow before the change, and still succeed. Calls that are cut off would fail or hang. */
-const wasOnlySlowBefore = ({ change, fault }: ChangeCheckInput): boolean =>
-  fault.detectors?.every((detector) => detector === 'Latency') === true &&
-  (change.earliestMs ?? change.atMs) > fault.onsetMs + AFTER_MS.steps;
-
-/**
- * A weaker form of `cutsOffCalls`: the change reroutes calls, but nothing shows that those are the calls that fail. A
- * change to the cause counts while the fault is unconfirmed, one to a callee if calls to it may fail, and one to any
- * other workload only if the fault may be anywhere. A change to a caller never counts.
- */
-export const mayCutOffCalls = (input: ChangeCheckInput): boolean => {
-  const { role, fault } = input;
-  if (!reroutes(input) || role === 'caller') return false;
-  if (role === 'other' && wasOnlySlowBefore(input)) return false;
-  if (role === 'cause') return !fault.isConfirmed;
-  if (role === 'callee') return isUnanswered(input) || isUnexplained(fault);
-  return mayBeAnywhere(fault);
-};
-
 /** A NetworkPolicy at either end of the failing connections changed just before the fault. */
 export const blocksCalls = ({ change, role, fault }: ChangeCheckInput): boolean =>
   change.kind === 'NetworkPolicy' &&
   (role === 'cause' || role === 'caller') &&
   failsToConnect(fault) &&
   change.atMs >= fault.onsetMs - BEFORE_MS.usual;
-
-/**
- * A weaker form of `blocksCalls`. Any NetworkPolicy counts if the fault may be anywhere. Otherwise it must apply to the
- * cause or a direct neighbor, and the fault must look like calls that fail or wait.
- */
-export const mayBlockCalls = ({ change, role, fault }: ChangeCheckInput): boolean => {
-  if (change.kind !== 'NetworkPolicy') return false;
-  if (mayBeAnywhere(fault)) return true;
-  const isNearCause = role !== 'other' && role !== 'affected';
-  const showsInCalls =
-    failsToConnect(fault) ||
-    hasError(fault, 'Unreachable') ||
-    isKind(fault, 'Database', 'Slow', 'PoolExhausted');
-  return isNearCause && showsInCalls;
-};
-
-/**
- * An edited Ingress or HTTPRoute may send requests to the wrong place. Once the fault is confirmed, the route must lead
- * to a workload that is connected to it, and requests must have gone missing.
- */
-export const mayMisroute = ({ change, role, fault }: ChangeCheckInput): boolean => {
-  if (change.kind !== 'Route' || !isEdit(change) || fault.outage !== undefined) return false;
-  if (!fault.isConfirmed) return true;
-  const hasLostRequests = fault.detectors?.includes('RequestRate') || failsToConnect(fault);
-  return role !== 'other' && hasLostRequests;
-};

@@ -34,6 +34,8 @@ export interface FaultFacts {
   readonly isRolledOut?: boolean;
   /** The fault shows in only one of several replicas. */
   readonly affectsOnePod?: boolean;
+  /** The cause is a workload without a Ready pod. */
+  readonly isDown?: boolean;
   /** A pod of the cause is on a node that is not Ready. */
   readonly hasLostPod?: boolean;
   /** Set if the cause's pods only wait for a node or a readiness gate, and have no other problem. */
@@ -81,6 +83,10 @@ export interface Candidate {
   readonly isAddressed?: boolean;
   /** A Secret, a Helm release or an error suggests the same, but less surely. */
   readonly isLinked?: boolean;
+  /** The workload belongs to the same Helm release as the cause. */
+  readonly sharesRelease?: boolean;
+  /** The analysis has seen the workload's newest pods serve well before the fault. */
+  readonly hasStartedWell?: boolean | undefined;
   /** When the first pod that started with the change became Ready. */
   readonly servingMs?: UnixMs | undefined;
   /** Set if the change was undone: the time by which the undo had reached every pod. */

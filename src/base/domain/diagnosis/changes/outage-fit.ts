@@ -46,11 +46,11 @@ const scaledUp: Explains = (change) => change.kind === 'Replicas' && addedReplic
 const service: Explains = (change, { outage }) =>
   change.kind === 'Service' && change.object.name === outage?.service && isEdit(change);
 
-/** The change may have removed a ConfigMap or a key that a container needs to start. */
-const missingConfigMap: Explains = (change, { outage }) => {
-  if (change.kind !== 'ConfigMap' || !isEdit(change)) return false;
+/** The change may have removed a ConfigMap, a Secret or a key that a container needs to start. */
+const missingSetting: Explains = (change, { outage }) => {
+  if ((change.kind !== 'ConfigMap' && change.kind !== 'Secret') || !isEdit(change)) return false;
   if (outage?.object !== undefined)
-    return outage.object.kind === 'ConfigMap' && outage.object.name === change.object.name;
+    return outage.object.kind === change.kind && outage.object.name === change.object.name;
   // For a missing key of a volume, the kubelet does not name the ConfigMap. So any edit that may remove a key counts.
   return change.fields.length === 0 || change.fields.some(({ how }) => how === 'removed');
 };
@@ -92,8 +92,8 @@ const EXPLANATIONS_BY_OUTAGE: Readonly<Record<string, readonly Explains[]>> = {
   ResponsesShifted: [namedObject, namedScaling],
   ScaledToZero: [(change) => change.kind === 'Replicas' && isRemoval(change)],
   ImageUnavailable: [template(/image/)],
-  ConfigMissing: [missingConfigMap, template(/\.env|volume/)],
-  ContainerNotCreated: [missingConfigMap, template(/template\.spec/)],
+  ConfigMissing: [missingSetting, template(/\.env|volume/)],
+  ContainerNotCreated: [missingSetting, template(/template\.spec/)],
   ProbePort: [template(/Probe|ports/)],
   Evicted: [node(/NoExecute/), template(/resources|volumes/)],
   JobFailed: [template(/./)],

@@ -24,7 +24,6 @@ import {
   isKind,
   isKnownOnlyByCalls,
   isUnexplained,
-  mayMisdial,
 } from './call-fit.ts';
 import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { touches } from './outage-fit.ts';
@@ -43,8 +42,18 @@ const isOwnTemplate = ({ change, role }: Candidate): boolean =>
 const isRelease = ({ change }: Candidate): boolean =>
   change.kind === 'Template' && change.operation !== 'Deleted' && !isRestartOnly(change);
 
+/** A program reads a ConfigMap or a Secret when it starts, or later from a mounted file. */
+export const isSetting = ({ kind }: ObservedChange): boolean =>
+  kind === 'ConfigMap' || kind === 'Secret';
+
 const isConfigMapEdit = ({ change }: Candidate): boolean =>
   change.kind === 'ConfigMap' && isEdit(change);
+
+/** Nothing shows what has changed in a Secret, so it gives way to a release that came with it. */
+const isSettingEdit = (candidate: Candidate, recent: readonly Candidate[]): boolean =>
+  candidate.change.kind === 'Secret'
+    ? isEdit(candidate.change) && !recent.some((other) => isOwnTemplate(other) && isRelease(other))
+    : isConfigMapEdit(candidate);
 
 /** The change is a template of the cause, and the analysis suspects a release. */
 export const isSuspectedRelease = (input: ChangeCheckInput): boolean =>
@@ -96,7 +105,7 @@ export const isOnlyRelease = (input: ChangeCheckInput): boolean =>
       isPipelineRestart(template, input),
   );
 
-/** The new template only restarted all pods with an edited ConfigMap. A rollback would restart them with that edit again. */
+/** The new template only restarted all pods with an edited setting. A rollback would restart them with that edit again. */
 export const isRestartForEdit = (input: ChangeCheckInput): boolean => {
   if (!input.fault.isRolledOut || !isOwnTemplate(input)) return false;
   const templates = templatesWithin(BEFORE_MS.connections, input);
@@ -104,7 +113,10 @@ export const isRestartForEdit = (input: ChangeCheckInput): boolean => {
   // The restart counts as one for an edit if a container first loaded that edit when the restart began, or later.
   const restartedMs = (templates[0]?.atMs ?? Infinity) - POD_CLOCK_MS;
   return input.all
-    .filter((other) => other.role === 'cause' && isConfigMapEdit(other) && !isClearedByPods(other))
+    .filter(
+      (other) =>
+        other.role === 'cause' && isSettingEdit(other, input.recent) && !isClearedByPods(other),
+    )
     .some(({ change: { loadedMs = 0 } }) => loadedMs >= restartedMs);
 };
 
@@ -255,39 +267,15 @@ export const failsSinceMigration = (input: ChangeCheckInput): boolean => {
 export const isReleaseBeforeOutage = (input: ChangeCheckInput): boolean =>
   isOwnTemplate(input) && isRelease(input) && input.fault.outage !== undefined;
 
-/** The change takes back an earlier one. Only the fields show that, as both may have the same field manager. */
-const isRollback = ({ change, all }: ChangeCheckInput): boolean =>
-  all.some(
-    ({ change: earlier }) =>
-      earlier.object.name === change.object.name &&
-      earlier.atMs < change.atMs &&
-      earlier.atMs >= change.atMs - BEFORE_MS.listed &&
-      isInverse(earlier, change),
-  );
-
-/**
- * No comparison of pods points to this release, but its fields fit the fault. A new workload and the release of a caller
- * have no such comparison at all.
- */
-export const mayBeBadRelease = (input: ChangeCheckInput): boolean => {
-  const { change, role, fault } = input;
-  // A rollback returns to what has worked.
-  if (!isRelease(input) || isRollback(input)) return false;
-  // The release of a caller counts if it may have changed where or how the caller connects.
-  if (role !== 'cause')
-    return mayMisdial(input) && touches(change, /\.env|args|command|dns|host|labels/);
-  // The workload was deleted and created again, so there are no previous pods to compare with.
-  if (change.operation === 'Recreated') return true;
-  if (failsToConnect(fault) && touches(change, /\.env|args|dns|host|ports/)) return true;
-  // The remaining guess is too weak once the fault is confirmed. Until then any release counts, except that slowness
-  // needs a change of resources or variables.
-  if (fault.isConfirmed) return false;
-  return !isKind(fault, 'Slow') || touches(change, /resources|\.env/);
-};
+/** A caller with a wrong address or password makes its callee look broken. */
+export const mayMisdial = ({ change, role, fault }: ChangeCheckInput): boolean =>
+  role === 'caller' &&
+  (failsToConnect(fault) || hasError(fault, 'LoginRefused')) &&
+  (isSetting(change) || touches(change, /\.env|args|command|dns|host|template.*labels/));
 
 /** Clears a client's changed setting, because the state of its server explains the errors. */
 export const isExplainedByServer = ({ change, role, pods, fault }: ChangeCheckInput): boolean => {
-  if (change.kind !== 'ConfigMap' && change.kind !== 'Flag') return false;
+  if (!isSetting(change) && change.kind !== 'Flag') return false;
   // If the diagnosis blames the server itself, the client is its caller. Otherwise the client is the blamed workload.
   const clientRole = isKnownOnlyByCalls(fault) ? 'caller' : 'cause';
   if (role !== clientRole || isKind(fault, 'Rollout', 'Configuration')) return false;
@@ -297,16 +285,16 @@ export const isExplainedByServer = ({ change, role, pods, fault }: ChangeCheckIn
   if (hasError(fault, 'ServerState') && !fault.loggedErrors?.includes('ServerState')) return true;
   // Refused connections could also come from a wrong port in the edit. But a running program seldom reads the address
   // of its database again, so the edit is cleared if no container has started with it.
-  const isNotLoaded = change.kind === 'ConfigMap' && change.loadedMs === undefined;
+  const isNotLoaded = isSetting(change) && change.loadedMs === undefined;
   return hasError(fault, 'StoppedListening') && isNotLoaded;
 };
 
-/** The change is a ConfigMap or a flag of the cause, and took effect with the fault. */
+/** The change is a ConfigMap, a Secret or a flag of the cause, and took effect with the fault. */
 export const isOwnSetting = (input: ChangeCheckInput): boolean => {
   const { change, role, fault, recent } = input;
   if (role !== 'cause') return false;
   if (isKind(fault, 'Configuration')) return change.kind === 'Flag' || isConfigMapEdit(input);
-  if (!isConfigMapEdit(input)) return false;
+  if (!isSettingEdit(input, recent)) return false;
   const isReadByNewPods = isLoadedJustBefore(change, fault) && recent.some(isOwnTemplate);
   // In an outage the edit must be recent, because a crashing container also loads old edits, after the fault has begun.
   const isRecent = change.atMs >= fault.onsetMs - BEFORE_MS.usual;
@@ -327,19 +315,11 @@ export const holdsOwnFlag = (input: ChangeCheckInput): boolean =>
   isFlagFile(input) &&
   input.recent.some(({ change, role }) => change.kind === 'Flag' && role === 'cause');
 
-/** A ConfigMap or a flag may explain the fault, although no evidence ties it to the fault. */
-export const mayBeBadSetting = (input: ChangeCheckInput): boolean => {
+/** The change is the flag that changed at the onset, or the file of a flag server, whose clients no trace shows. */
+export const mayBeBadFlag = (input: ChangeCheckInput): boolean => {
   const { role, fault, recent } = input;
   const isNamedFlag = ({ change }: Candidate): boolean =>
     change.kind === 'Flag' && change.object.name === fault.flag;
-  // Apart from edits of ConfigMaps, only the flag that changed at the onset counts.
-  if (!isConfigMapEdit(input)) return isNamedFlag(input);
-  if (role === 'cause') return isUnexplained(fault) || isKind(fault, 'Rollout');
-  // The ConfigMap belongs to another workload. The file of a flag server can affect every workload that reads its
-  // flags.
-  if (isFlagFile(input))
-    return role === 'callee' || isUnexplained(fault) || recent.some(isNamedFlag);
-  // Any other file counts if it may give a caller a wrong address or password, or if its workload is connected to a
-  // fault whose place is still open.
-  return mayMisdial(input) || (role !== 'other' && !fault.isConfirmed);
+  if (!isFlagFile(input)) return isNamedFlag(input);
+  return role === 'callee' || isUnexplained(fault) || recent.some(isNamedFlag);
 };

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Rules out the kinds of changes that cannot cause an observed symptom at all. */
+/**
+ * Decides which changes compete with a release whose pods show a symptom. The analysis and the verdict on a release
+ * ask this. An Incident passes no symptom, so nothing here takes a suspect from it.
+ */
 import { type ChangeKind, isRemoval } from '../change.ts';
 import { FROM_OUTSIDE, LOAD_FAULT_KINDS } from '../fault.ts';
 import type { ChangeCheckInput } from './facts.ts';
@@ -7,6 +10,9 @@ import type { ChangeCheckInput } from './facts.ts';
 const PROGRAM_CHANGE_KINDS: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
 /** These decide whether a call arrives. */
 const NETWORK_CHANGE_KINDS: readonly ChangeKind[] = ['Service', 'NetworkPolicy'];
+
+/** Nothing says what these do to a pod, so they do not compete with what a comparison of pods shows. */
+const OPAQUE_CHANGE_KINDS: readonly ChangeKind[] = ['Settings', 'Autoscaler', 'Secret', 'Release'];
 
 /** Besides a change of the program: the kinds of changes that can give a workload's pods each symptom. */
 const CHANGE_KINDS_BY_SYMPTOM: Readonly<Record<string, readonly ChangeKind[]>> = {
@@ -25,6 +31,7 @@ export const canCauseSymptom = ({
 }: ChangeCheckInput): boolean => {
   const { kind, operation, manager } = change;
   if (symptom === undefined) return true;
+  if (OPAQUE_CHANGE_KINDS.includes(kind)) return false;
   // A new Service or route takes nothing away, and the weights that Argo Rollouts sets are part of the release.
   if ((operation === 'Created' && kind !== 'NetworkPolicy') || manager === 'rollouts-controller')
     return false;

@@ -78,10 +78,10 @@ export const isLoadedJustBefore = (change: WorkloadChange, fault: FaultFacts): b
 export const isJustBefore = (change: WorkloadChange, fault: FaultFacts): boolean => {
   if (isLoadedJustBefore(change, fault)) return true;
   const { kind, atMs, lagMs } = change;
-  // A mounted ConfigMap has a lag, which is the time until the kubelet updates the file. Any other takes effect only
+  // A mounted ConfigMap or Secret has a lag, which is the time until the kubelet updates the file. Any other takes effect only
   // when a container starts, and that was checked above.
-  const isUnmountedConfigMap = kind === 'ConfigMap' && lagMs === undefined;
-  if (isUnmountedConfigMap) return false;
+  const isUnmounted = (kind === 'ConfigMap' || kind === 'Secret') && lagMs === undefined;
+  if (isUnmounted) return false;
   return atMs + (lagMs ?? 0) >= earliestOf(change, fault);
 };
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides whether a change caused a fault. Something has always changed recently, so the time alone proves nothing.
- * Each change goes through `CHECKS` from top to bottom, and the first check that applies gives its verdict. The tests
- * behind the checks are in the other files of this folder.
+ * Decides whether a change caused a fault. Each change goes through `CHECKS` from top to bottom, and the first check
+ * that applies gives its verdict. Evidence may clear a change, or name it as the cause. Without either, the last check
+ * suspects the revision with which the fault began. The tests behind the checks are in the other files of this folder.
  *
  * "The cause" is the workload that the diagnosis blames, and the `role` of a change says how the changed workload relates
  * to it. The "onset" is when the fault began. facts.ts describes these inputs.
@@ -18,9 +18,6 @@ import {
   cutsOffCalls,
   isClearedByPods,
   isKind,
-  mayBlockCalls,
-  mayCutOffCalls,
-  mayMisroute,
   precedesCutOff,
   removesCallee,
   stopsDependency,
@@ -37,20 +34,21 @@ import {
   isOwnSetting,
   isReleaseBeforeOutage,
   isRestartForEdit,
+  isSetting,
   isSuspectedRelease,
-  mayBeBadRelease,
-  mayBeBadSetting,
+  mayBeBadFlag,
   mayChangeResponses,
   sendsBadStatements,
 } from './program-fit.ts';
+import { isOfSuspectRevision, rankOf } from './revision.ts';
 import { canCauseSymptom } from './symptom-fit.ts';
 import { BEFORE_MS, earliestOf, isAfterOnset, isJustBefore, isSuperseded } from './timing.ts';
 
 /**
  * - `Certain`: it is the confirmed cause.
  * - `Likely`: it is the cause if nothing competes.
- * - `Possible`: it is the first thing to check.
- * - `Unproven`: nothing points to it but the time, which is enough to keep a rollback from being automatic.
+ * - `Possible`: it is suspected, because the fault began with its revision. That never confirms a cause.
+ * - `Unproven`: it is no suspect, but recent enough to keep another fix from being automatic.
  * - `Cleared`: it is ruled out.
  */
 type Verdict = (typeof SUSPECT_VERDICTS)[number] | 'Unproven' | 'Cleared';
@@ -118,7 +116,7 @@ const isOutsideDeploy = ({
   role,
   fault: { release, waitsFor },
 }: ChangeCheckInput): boolean => {
-  const isDeployed = change.kind === 'Template' || change.kind === 'ConfigMap';
+  const isDeployed = change.kind === 'Template' || isSetting(change);
   if (role !== 'cause' || !isDeployed) return false;
   if (release === 'Cleared') return true;
   if (waitsFor === undefined) return false;
@@ -134,7 +132,8 @@ interface ChangeCheck {
 
 /**
  * The first check that applies decides. If none does, the verdict is `Unproven`, by `OnlyTime`. The order is:
- * exceptions, what clears a change, what leaves it unproven, evidence from pods and outages, and finally guesses.
+ * exceptions, what clears a change, what leaves it unproven, evidence from pods and outages, what fits the failures,
+ * and finally the time alone.
  */
 const CHECKS = [
   // First, so that no check below clears it.
@@ -186,7 +185,7 @@ const CHECKS = [
     verdict: 'Unproven',
     applies: (input) => isSuspectedRelease(input) && isRestartOnly(input.change),
   },
-  // The next checks rest on the reason that Kubernetes gives for an outage, so they precede the guesses below them.
+  // The next checks rest on the reason that Kubernetes gives for an outage, so they precede the fits below them.
   // Scaling up is only `Likely`, because the new pods may just reveal what another change has broken.
   {
     name: 'MoreReplicas',
@@ -209,7 +208,7 @@ const CHECKS = [
   { name: 'LedToReasonEarlier', verdict: 'Possible', applies: leadsToReason },
   { name: 'ReleaseMetReason', verdict: 'Possible', applies: isSuspectedRelease },
   { name: 'OtherReason', verdict: 'Unproven', applies: ({ fault }) => hasExactReason(fault) },
-  // From here on, Kubernetes gives no exact reason, so a change is judged by how well it fits the failures.
+  // From here on, Kubernetes gives no exact reason, so a change is named as the cause if it fits the failures.
   { name: 'RemovesCallee', verdict: 'Certain', applies: removesCallee },
   {
     name: 'CutsOffCalls',
@@ -224,20 +223,10 @@ const CHECKS = [
   { name: 'HoldsOwnFlag', verdict: 'Likely', applies: holdsOwnFlag },
   { name: 'BadStatements', verdict: 'Likely', applies: sendsBadStatements },
   { name: 'CalleeChanged', verdict: 'Likely', applies: mayChangeResponses },
-  // Keeps the weak guesses below from blaming a workload that the failing ones do not call. ConfigMaps and flags are
-  // exempt, because a setting can reach a workload without a traced call, as from a flag server.
-  {
-    name: 'NotCalled',
-    verdict: 'Unproven',
-    applies: ({ isUnrelated, change }) =>
-      isUnrelated === true && change.kind !== 'ConfigMap' && change.kind !== 'Flag',
-  },
-  { name: 'MayCutOffCalls', verdict: 'Possible', applies: mayCutOffCalls },
-  { name: 'MayBlockCalls', verdict: 'Possible', applies: mayBlockCalls },
-  { name: 'MayMisroute', verdict: 'Possible', applies: mayMisroute },
+  // Only the time points to the rest.
   { name: 'MayLimitPods', verdict: 'Possible', applies: mayLimitPods },
-  { name: 'MayBeBadRelease', verdict: 'Possible', applies: mayBeBadRelease },
-  { name: 'MayBeBadSetting', verdict: 'Possible', applies: mayBeBadSetting },
+  { name: 'MayBeBadFlag', verdict: 'Possible', applies: mayBeBadFlag },
+  { name: 'Revision', verdict: 'Possible', applies: isOfSuspectRevision },
 ] as const satisfies readonly ChangeCheck[];
 
 /** A verdict, and the check that gave it. */
@@ -286,7 +275,8 @@ export const isUndone = ({ check }: ChangeVerdict): boolean =>
   check === 'Superseded' || check === 'OwnChange';
 
 /**
- * Returns up to `MAX_SUSPECTS` changes with the strongest verdict, one for each object, the nearest to the onset first.
+ * Returns up to `MAX_SUSPECTS` changes with the strongest verdict, the nearest to the onset first. An object is listed
+ * once, except that its replicas count apart.
  */
 export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(
   weighed: readonly Own[],
@@ -298,12 +288,18 @@ export const suspectsAmong = <Own extends Candidate & ChangeVerdict>(
   // A change after the onset ranks behind those before it.
   const distance = ({ change }: Candidate): number =>
     Math.abs(change.atMs - onsetMs) + (change.atMs > onsetMs ? BEFORE_MS.usual : 0);
-  const nearestFirst = weighed
-    .filter(({ verdict }) => verdict === strongest)
+  const equals = weighed.filter(({ verdict }) => verdict === strongest);
+  const bestRank = Math.min(...equals.map(rankOf));
+  const nearestFirst = equals
+    .filter((each) => strongest !== 'Possible' || rankOf(each) === bestRank)
     .sort((a, b) => distance(a) - distance(b));
   const byObject = Map.groupBy(
     nearestFirst,
-    ({ change: { object } }) => `${object.kind}/${object.name}`,
+    ({ change: { kind, object } }) => `${object.kind}/${object.name}/${kind === 'Replicas'}`,
   );
   return [...byObject.values()].flatMap((changes) => changes.slice(0, 1)).slice(0, MAX_SUSPECTS);
 };
+
+/** Returns whether only the time points to a suspect, and nothing says how it could have caused the fault. */
+export const isVague = (suspect: Candidate & ChangeVerdict): boolean =>
+  suspect.verdict === 'Possible' && rankOf(suspect) > 0;

@@ -11,7 +11,12 @@ import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { failsSoundProbe } from '../causes/leads.ts';
-import { unloggedLead, verdictsOnLeads, withUnlogged } from '../changes/leads.ts';
+import {
+  unloggedLead,
+  verdictsOnLeads,
+  withoutCoincidences,
+  withUnlogged,
+} from '../changes/leads.ts';
 import { isNewConfigMap } from '../changes/rows.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { isFinding } from '../faults/cases.ts';
@@ -61,7 +66,9 @@ export const hasFaultToDiagnose = (input: AssessmentInput): input is FaultInput 
 export const findingsFromStatus = (status: IncidentStatus | undefined): Findings => {
   if (status?.diagnosis === undefined) return { reportedCause: undefined, leads: [] };
   const { diagnosis: reportedCause, changes, deploy, unknownChanges } = status;
-  const leads = changes?.filter(({ suspect, type }) => suspect || type === 'Secret') ?? [];
+  // A row without an operation is a Secret to check.
+  const leads =
+    changes?.filter((row) => row.suspect || (row.type === 'Secret' && !row.operation)) ?? [];
   return { reportedCause, changes, deploy, unknownChanges, leads: leads.map(unloggedLead) };
 };
 
@@ -124,7 +131,9 @@ export const findingsOf = (
   };
   // These are change leads: the suspect changes and Secrets. They belong to a cause, and are kept only with it.
   const earlierLeads = haveSameCause(shown, last) ? previous.leads : [];
-  const leads = held ? previous.leads : withUnlogged(weighing, earlierLeads);
+  const leads = held
+    ? previous.leads
+    : withUnlogged(withoutCoincidences(weighing, shown), earlierLeads);
   return { reportedCause, ...listingOf(reportedCause, leads, weighing, previous) };
 };
 

@@ -60,6 +60,13 @@ const manualUndoOf = ({ change, workload }: WeighedChange): ManualUndo => {
       text: `scale ${label} back, unless it was scaled on purpose`,
       command: `scale ${target} --replicas=${Number(fields[0]?.from)}`,
     };
+  if (kind === 'Secret')
+    return {
+      text: `restore the previous values of ${label}, then restart ${workload.name}`,
+      command: `describe ${target}`,
+    };
+  // A Helm revision is no object that kubectl knows. The advice on its deploy has Helm's own command.
+  if (kind === 'Release') return { text: `roll Helm release ${object.name} back` };
   if (kind === 'ConfigMap') {
     // Only a mounted ConfigMap has a `lagMs`. Any other is read when a container starts, so its revert needs a restart.
     // So may a mounted one that a container has started with (`loadedMs`), because many programs read a file only once.

@@ -13,15 +13,16 @@ import {
   type WorkloadChange,
 } from '../../../../base/domain/diagnosis/change.ts';
 import type { Candidate, FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
-import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
+import { isInverse, isSetting } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
 import {
   AT_ONCE_MS,
   BEFORE_MS,
   POD_CLOCK_MS,
 } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
-import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { restoredConfigMaps } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { hasBackend, type Involved } from './involved.ts';
@@ -54,7 +55,7 @@ interface Context extends Involved {
   readonly hasBackend: boolean;
 }
 
-/** Returns the pods that were created with a new template, or after an edit of a ConfigMap that they use. */
+/** Returns the pods that were created with a new template, or after an edit of a setting that they use. */
 const podsStartedWith = (
   { kind, atMs, object }: WorkloadChange,
   { pods }: Context,
@@ -63,7 +64,8 @@ const podsStartedWith = (
     ? pods.filter(({ facts }) => facts.createdAtMs >= atMs - POD_CLOCK_MS)
     : pods.filter(
         (pod) =>
-          pod.facts.createdAtMs > atMs - ROUNDING_MS && configMapsOf([pod]).includes(object.name),
+          pod.facts.createdAtMs > atMs - ROUNDING_MS &&
+          usesOf([pod]).some((use) => keyOf(use) === keyOf(object)),
       );
 
 /**
@@ -120,7 +122,7 @@ const hasServedInAll = (change: WorkloadChange, context: Context): boolean => {
   const kind = cause?.ownKind ?? fault.kind ?? '';
   if (BUILD_UP_KINDS.includes(kind) && !(kind === 'Crash' && wereOnlyStopped(context)))
     return false;
-  if (change.kind !== 'ConfigMap' && !isRestartOnly(change)) return false;
+  if (!isSetting(change) && !isRestartOnly(change)) return false;
 
   const podsWithChange = podsStartedWith(change, context);
   const hasServed = (pod: ObservedPod): boolean => {
@@ -141,24 +143,24 @@ const hasServedInAll = (change: WorkloadChange, context: Context): boolean => {
 const podFactsOf = (
   change: WorkloadChange,
   context: Context,
-): Pick<Candidate, 'pods' | 'servingMs'> => {
+): Pick<Candidate, 'pods' | 'servingMs' | 'hasStartedWell'> => {
   // Other changes, such as one to a Service, reach all pods at once, so there are no pods to compare.
-  if (change.kind !== 'Template' && change.kind !== 'ConfigMap') return {};
+  if (change.kind !== 'Template' && !isSetting(change)) return {};
   const { fault, cause, role, workload } = context;
   // Infinity if no pod with the change is Ready.
   const servingMs = Math.min(
     ...podsStartedWith(change, context).flatMap((pod) => pod.readySinceMs ?? []),
   );
   if (hasServedInAll(change, context)) return { servingMs, pods: 'ServedWell' };
-  // The tests below are for ConfigMaps. The old and new pods of a release are compared by the analysis instead.
-  if (change.kind === 'Template') return { servingMs };
-  if (role === 'cause' && isInHealthyPod(change, context))
-    return { servingMs, pods: 'HealthyHaveIt' };
-  // The pods worked at first with the edited ConfigMap, and the fault began only later.
+  // The pods worked at first with the change, and the fault began only later.
   const hasStartedWell =
     fault.kind !== 'Configuration' &&
     fault.onsetMs - servingMs > AT_ONCE_MS &&
     cause?.startedWell?.includes(workload.uid ?? '');
+  // The tests below are for settings. The old and new pods of a release are compared by the analysis instead.
+  if (change.kind === 'Template') return { servingMs, hasStartedWell };
+  if (role === 'cause' && isInHealthyPod(change, context))
+    return { servingMs, pods: 'HealthyHaveIt' };
   return {
     servingMs,
     pods: hasStartedWell || ranUntilReload(change, context) ? 'ServedWell' : undefined,

@@ -15,6 +15,7 @@ import {
 import {
   isRefuted,
   isUndone,
+  isVague,
   type WeighedChange,
 } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
@@ -70,7 +71,8 @@ const doubtOf = (
   if (verdict === 'Certain') return undefined;
   // Each of these two checks has a doubt of the same name.
   if (check === 'CalleeChanged' || check === 'OneOfReleases') return check;
-  if (!fault.isConfirmed || role !== 'cause') return 'OnlyTime';
+  // A Secret is not read, so its values may be the same as before.
+  if (!fault.isConfirmed || role !== 'cause' || change.kind === 'Secret') return 'OnlyTime';
   // Memory also fills up with more data or more requests.
   if (fault.isOutOfMemory && change.kind === 'ConfigMap') return 'OnlyTime';
   // No container has started with the edit, so it can have taken effect only through a mounted file. Nothing shows when
@@ -114,7 +116,11 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   );
   // The reason that Kubernetes gives is more exact than "a change of configuration".
   const outageSaysMore = !blamesRelease && hasExactReason(fault);
-  if (first.verdict !== 'Possible' && areEditsOfOneWorkload && !outageSaysMore) return blamed;
+  if (first.verdict !== 'Possible' && areEditsOfOneWorkload && !outageSaysMore) {
+    // The pods of a rollback would load the changed Secret too.
+    const isInNewPods = first.change.kind === 'Secret' && !isUndoneByAbort(first.workload.kind);
+    return isInNewPods ? { ...blamed, overrules: true } : blamed;
+  }
 
   // The change is not named as the cause, but is the first thing to check. If it is on the caller's side, the callee
   // that the analysis blames may be fine, so that cause gets a doubt.
@@ -186,11 +192,11 @@ const servesMostRequests = ({ observed: { pods, symptoms, disturbance } }: Input
 const isOnlyDifferent = ({ observed, fault }: Input): boolean =>
   fault.kind === 'Code' && observed.disturbance?.suspects[0].isOnlyDifferent === true;
 
-/** A suspect change goes before a Secret, because changes are observed, while a changed Secret is only inferred. */
+/** A suspect change, unless it is vague, goes before a Secret whose change is only inferred. */
 export const conclusionOf = (input: Input): Conclusion => {
   const { fault, weighed, suspects, secrets } = input;
   const conclusion =
-    secrets && suspects.length === 0 ? concludeFromSecrets(secrets) : concludeFromSuspects(input);
+    secrets && suspects.every(isVague) ? concludeFromSecrets(secrets) : concludeFromSuspects(input);
   // A rollout that only restarts the pods to load an edit is no bad release, and rolling it back would not undo the
   // edit. So it always overrules the analysis. The cause is the one found above, or else the configuration.
   const restart = weighed.find(({ check }) => check === 'RestartForEdit');
@@ -218,5 +224,5 @@ export const conclusionOf = (input: Input): Conclusion => {
  */
 export const objectsOf = ({ suspect, secrets }: Conclusion): string =>
   suspect
-    ? `${suspect.change.object.kind} ${suspect.change.object.name}`
+    ? `${suspect.change.kind === 'Release' ? 'Helm release' : suspect.change.object.kind} ${suspect.change.object.name}`
     : (secrets?.names ?? []).map((name) => `Secret ${name}`).join(' and ');

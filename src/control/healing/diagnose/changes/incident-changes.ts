@@ -12,6 +12,7 @@ import type { Versions } from '../../../../base/domain/actions/revert.ts';
 import { visibleIn } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isFinding } from '../faults/cases.ts';
@@ -87,7 +88,7 @@ export class IncidentChanges {
       }));
     await this.#tracker.refresh(findInvolved(), onsetMs, cached?.weighing.suspects);
     // The refresh may have found more callees and changes, so the roles are decided again.
-    const involved = this.#withAddresses(findInvolved(), onsetMs);
+    const involved = this.#withRelease(this.#withAddresses(findInvolved(), onsetMs));
     const weighing = this.#withDependents(namespace, weighingOf(state, observed, involved, fault));
     this.#cache.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
     return weighing;
@@ -116,6 +117,24 @@ export class IncidentChanges {
       needsOf(this.#versions, cause, onsetMs),
     );
     return involved.map((each) => ({ ...each, isAddressed: isAddressed(each.workload.uid ?? '') }));
+  }
+
+  /** Flags the workloads of the cause's Helm release. A Kustomization or Application may span unrelated programs. */
+  #withRelease(involved: readonly Involved[]): readonly Involved[] {
+    const cause = involved.find(({ role }) => role === 'cause')?.workload;
+    if (cause === undefined) return involved;
+    const releases = new Map(
+      this.#ports.state.changes
+        .consumers(cause.namespace)
+        .flatMap(({ workload, origin }) =>
+          origin?.kind.startsWith('Helm') ? [[keyOf(workload.ref), keyOf(origin)] as const] : [],
+        ),
+    );
+    const release = releases.get(keyOf(cause));
+    return involved.map((each) => ({
+      ...each,
+      sharesRelease: release !== undefined && releases.get(keyOf(each.workload)) === release,
+    }));
   }
 
   #observe(

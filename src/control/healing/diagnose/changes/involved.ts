@@ -22,7 +22,7 @@ const ROLES: readonly Role[] = ['cause', 'caller', 'callee', 'affected', 'other'
 
 export type Involved = Pick<
   WeighedChange,
-  'workload' | 'role' | 'isUnrelated' | 'isAddressed' | 'isLinked'
+  'workload' | 'role' | 'isUnrelated' | 'isAddressed' | 'isLinked' | 'sharesRelease'
 >;
 
 /** Returns whether the cause may call a workload that no trace shows. */

@@ -9,7 +9,10 @@
  */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
+import type { IncidentDiagnosis } from '../../../../api/incident-diagnosis.ts';
+import type { CauseCheck } from '../../../../base/domain/diagnosis/cause.ts';
 import { isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
+import { cutsCalls } from '../../../../base/domain/diagnosis/changes/revision.ts';
 import {
   isRefuted,
   type WeighedChange,
@@ -105,4 +108,35 @@ export const withUnlogged = (
   const hasUnloggedSuspect = earlier.some((lead) => isDetailedSuspect(lead) && !isLogged(lead));
   // All earlier leads stay, not just the unlogged ones, because the guard against undoing half of a deploy reads them.
   return hasUnloggedSuspect ? earlier : leads;
+};
+
+/** These checks find a backend that is down, frozen or locked. */
+const BACKEND_FAULTS: readonly (CauseCheck | undefined)[] = [
+  'BackendDown',
+  'BackendNotReady',
+  'Frozen',
+  'StatementsWait',
+];
+
+/**
+ * Drops the suspects that only the time points to, if the reported cause shows their revision to be a coincidence: a
+ * volume is full, or a backend that the revision has not touched is at fault. The changes are weighed before logs and
+ * probes are read, so their verdicts cannot know that.
+ */
+export const withoutCoincidences = (
+  { leads, weighed }: WeighedLeads,
+  { check, cause }: IncidentDiagnosis,
+): WeighedLeads => {
+  // A slow statement may be new in the revision.
+  const isInBackend = BACKEND_FAULTS.includes(check) && cause?.kind !== 'SlowQuery';
+  const isCoincidence = ({ check, change, workload }: WeighedChange): boolean => {
+    if (check !== 'Revision') return false;
+    if (cause?.kind === 'Volume') return true;
+    // A backend that gets no calls looks frozen too.
+    return isInBackend && workload.name !== cause?.name && !cutsCalls(change);
+  };
+  return {
+    weighed,
+    leads: leads.filter((lead) => !verdictsOnLeads([lead], weighed).some(isCoincidence)),
+  };
 };

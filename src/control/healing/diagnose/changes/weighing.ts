@@ -20,6 +20,7 @@ import {
   isJustBefore,
 } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import {
+  isVague,
   suspectsAmong,
   verdictsOn,
   type WeighedChange,
@@ -126,7 +127,9 @@ const changeLeadsOf = (
   const newConfigMaps = suspects.flatMap((suspect) => newConfigMapsOf(suspect, weighed));
   for (const suspect of [...suspects, ...newConfigMaps])
     leads.push({ change: suspect.change, row: suspectRowOf(suspect, fault.untilMs) });
-  if (secrets) leads.push(...secretRows(secrets).map(unloggedLead));
+  const isNoSuspect = ({ kind, name }: IncidentChange): boolean =>
+    suspects.every(({ change: { object } }) => object.kind !== kind || object.name !== name);
+  if (secrets) leads.push(...secretRows(secrets).filter(isNoSuspect).map(unloggedLead));
   return leads;
 };
 
@@ -157,7 +160,7 @@ const weighOnce = (
       : undefined;
   const secrets = secretsToCheck(state, involved, fault, {
     server: place,
-    template: suspects.length === 0 ? template : undefined,
+    template: suspects.every(isVague) ? template : undefined,
   });
 
   const leads = changeLeadsOf({ fault, weighed, suspects }, unloggedRelease, secrets);
@@ -231,7 +234,7 @@ export const weighingOf = (
   // A restart may also have brought a Secret or an image tag that had changed.
   if (wasRestarted) return { ...asRanked, isOnlyRestarted: true };
   // The second weighing still points to a change or a Secret, so it is no reason to withdraw the blame.
-  if (cause || suspect) return asRanked;
+  if (cause || (suspect && !isVague(suspect))) return asRanked;
   // No change explains the fault. The workload stays the cause, with the kind of fault that it shows by itself.
   return { ...withoutBlame, conclusion: { cause: { workload: firstBlamed.workload, kind } } };
 };

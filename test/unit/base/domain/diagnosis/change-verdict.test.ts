@@ -50,6 +50,21 @@ const changed = (
 const release = changed('Template', 'web', 'cause', { fields: [{ path: 'image' }] });
 const cordon = (how: 'added' | 'removed') =>
   changed('Node', how, 'cause', { fields: [{ path: 'spec.unschedulable', how }] });
+const annotation = changed('Settings', 'lb', 'cause', {
+  fields: [{ path: 'metadata.annotations.timeout' }],
+});
+const relabeled = changed('Settings', 'lb', 'cause', {
+  fields: [{ path: 'metadata.labels.helm.sh/chart' }],
+});
+const helm = changed('Release', 'shop', 'cause');
+const secret = changed('Secret', 'login', 'cause', { loadedMs: 25_000 });
+const { lagMs: _, ...unmounted } = changed('Secret', 'login', 'cause').change;
+const unreadSecret = { ...secret, change: unmounted };
+const scaledDown = (manager: string) =>
+  changed('Replicas', 'web', 'cause', {
+    manager,
+    fields: [{ path: 'spec.replicas', from: '6', to: '1' }],
+  });
 const outage = (reason: OutageReason) => ({ kind: 'Unavailable', outage: { reason } }) as const;
 
 it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>([
@@ -105,7 +120,45 @@ it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>(
     [changed('Service', 'db', 'other', { atMs: 55_000, fields: [{ path: 'spec.ports' }] })],
     [],
   ],
-  ['no route when the program fails', {}, [changed('Route', 'web', 'cause')], []],
+  ['a route when nothing says why requests fail', {}, [changed('Route', 'web', 'cause')], ['web']],
+  ['a field that no rule knows', {}, [annotation, helm], ['lb']],
+  [
+    'a release, and not the rest of its revision',
+    { isConfirmed: false },
+    [annotation, helm, release],
+    ['web'],
+  ],
+  ['a Helm revision of which nothing else is seen', {}, [relabeled, helm], ['shop']],
+  ['no Helm revision whose release is cleared', { release: 'Cleared' }, [release, helm], []],
+  ['no field that was changed minutes before', { onsetMs: 150_000 }, [annotation, helm], []],
+  ['no revision when one replica of several fails', { affectsOnePod: true }, [annotation], []],
+  ['no revision when a volume is full', { kind: 'Volume', isConfirmed: false }, [release], []],
+  ['no revision when a database is at fault', { kind: 'Database' }, [annotation], []],
+  ['a Secret that new pods have read', outage('Crashing'), [secret], ['login']],
+  ['no Secret that no container has read', outage('Crashing'), [unreadSecret], []],
+  ['a new image, and not the Secret beside it', outage('Crashing'), [secret, release], ['web']],
+  [
+    'an autoscaler when the pods lack CPU',
+    { kind: 'Cpu' },
+    [changed('Autoscaler', 'web', 'cause')],
+    ['web'],
+  ],
+  ['the replicas that a deploy took away', {}, [scaledDown('helm')], ['web']],
+  ['no scaling by an autoscaler', {}, [scaledDown('kube-controller-manager')], []],
+  ['the deploy of a caller', {}, [{ ...release, role: 'caller' }], ['web']],
+  [
+    'no deploy of a caller whose callee is down',
+    { isDown: true },
+    [{ ...release, role: 'caller' }],
+    [],
+  ],
+  [
+    'a deploy in the same Helm release',
+    {},
+    [{ ...release, role: 'other', sharesRelease: true }],
+    ['web'],
+  ],
+  ['no unrelated deploy', { isConfirmed: false }, [{ ...release, role: 'other' }], []],
   [
     'the cordon, and not the release that met it',
     outage('NodesCordoned'),
@@ -134,15 +187,15 @@ it.each<[string, Partial<FaultFacts>, Candidate]>([
   ['OtherReason', missing('Secret'), edit],
   ['ReleaseMetReason', { ...outage('QuotaExceeded'), kind: 'Rollout' }, release],
   ['ServerState', { errors: ['ServerState'] }, edit],
-  ['MayBeBadSetting', { errors: ['ServerState'] }, { ...edit, pods: 'FailedAtOnce' }],
+  ['Revision', { errors: ['ServerState'] }, { ...edit, pods: 'FailedAtOnce' }],
   ['ServerState', { errors: ['StoppedListening'] }, edit],
   [
-    'MayBeBadSetting',
+    'Revision',
     { errors: ['StoppedListening'] },
     changed('ConfigMap', 'web', 'cause', { loadedMs: 25_000 }),
   ],
   ['Outlasted', { outlastedMs: 100_000 }, { ...edit, undoneMs: 90_000 }],
-  ['MayBeBadSetting', { outlastedMs: 80_000 }, { ...edit, undoneMs: 90_000 }],
+  ['Revision', { outlastedMs: 80_000 }, { ...edit, undoneMs: 90_000 }],
   ['CalleeChanged', {}, ofCallee],
   ['CalleeChanged', {}, { ...ofCallee, role: 'other', isAddressed: true, servingMs: 55_000 }],
   ['OnlyTime', {}, { ...ofCallee, role: 'other' }],
@@ -154,8 +207,8 @@ it.each<[string, Partial<FaultFacts>, Candidate]>([
   ['OnlyTime', { kind: 'Database', errors: ['ServerState'] }, { ...ofCallee, role: 'caller' }],
   ['OnlyTime', { affectsOnePod: true }, ofCallee],
   ['OnlyTime', { onsetMs: 120_000 }, ofCallee],
-  ['MayCutOffCalls', { isConfirmed: false }, deletion],
-  ['NotCalled', { isConfirmed: false }, { ...deletion, isUnrelated: true }],
+  ['Revision', { isConfirmed: false }, deletion],
+  ['OnlyTime', { isConfirmed: false }, { ...deletion, isUnrelated: true }],
   ['RemovesCallee', { kind: 'Dns', called: ['cart'] }, deletion],
 ])('decides by %s for %j', (check, fault, candidate) => {
   expect(verdictsOn([candidate], { ...FAULT, ...fault })).toMatchObject([{ check }]);
@@ -182,6 +235,18 @@ it.each<[boolean, number, Partial<FaultFacts>]>([
       ...fault,
     });
     expect(found?.check === 'SinceMigration').toBe(isSuspect);
+  },
+);
+
+it.each(['Settings', 'Autoscaler', 'Secret', 'Release'] as const)(
+  'does not let a change of the kind %s compete with a proven release',
+  (kind) => {
+    const other = changed(kind, 'other', 'cause');
+    const proven = verdictsOn([other, release], { ...FAULT, kind: 'Rollout', release: 'Cause' });
+    expect(suspectsAmong(proven, FAULT)).toMatchObject([{ check: 'ReleaseContrast' }]);
+    expect(verdictsOn([other], { ...FAULT, symptom: 'Memory' })).toMatchObject([
+      { verdict: 'Cleared' },
+    ]);
   },
 );
 
