@@ -39,6 +39,7 @@ export const trialSchema = z
       .max(63)
       .optional()
       .describe('Class of a logged error that a new pod is unlikely to end.'),
+    warning: z.string().max(256).optional().describe('Why the remedy is unlikely to help.'),
     suspicion: z.string().max(63).optional().describe('Machine-readable reason to try the remedy.'),
     singledOutBy: z
       .string()

@@ -33,6 +33,12 @@ interface Ranking {
   readonly more?: Partial<Disturbance>;
 }
 
+const outside = (errors: readonly ErrorClass[]): Ranking => ({
+  suspect: { kind: 'Database' },
+  at: 'db.example.com',
+  errors,
+});
+
 /** Makes `cart` fail, and tells the operator what the analysis has made of that. */
 const failCart = (world: CauseWorld, { suspect, at = 'cart', errors = [], more }: Ranking) => {
   const signs = [{ text: 'calls fail', namespace: 'shop', traceIds: [], errors }];
@@ -205,13 +211,18 @@ it('does not restart a client that cannot connect while another workload fails t
   await expectObjection(world, 'SharedFault');
 });
 
-it.each<[string, ErrorClass[]]>([
-  ['ServerStopped', ['Unreachable', 'StoppedListening']],
-  ['ServerMayBeDown', ['Unreachable']],
-])('waits for a database outside the cluster: %s', async (check, errors) => {
+it.each<[string, Ranking, number, boolean]>([
+  ['a stopped database', outside(['Unreachable', 'StoppedListening']), 300, true],
+  ['a database that does not respond', outside(['Unreachable']), 120, false],
+  ['one bug in all replicas', { suspect: { kind: 'Code' }, errors: ['ProgramBug'] }, 300, true],
+])('waits, and then asks: %s', async (_, ranking, seconds, hasWarning) => {
   const world = await healthyWorld();
-  failCart(world, { suspect: { kind: 'Database' }, at: 'db.example.com', errors });
-  await expectObjection(world, check);
+  failCart(world, ranking);
+  await expectObjection(world, 'TooEarly', seconds - 70);
+  await world.pass(80);
+  const [request] = world.server.peek(ours('healingactions'));
+  expect(request?.spec.trial.warning !== undefined).toBe(hasWarning);
+  expect(request?.spec.approvalCase.reasons.includes('OtherCause')).toBe(hasWarning);
 });
 
 it('does not restart a database that only its callers report', async () => {
@@ -249,10 +260,4 @@ it('does not restart a workload whose possible callee crashes', async () => {
   failCart(world, { suspect: { kind: 'Silent' } });
   alsoFailStock(world, 'Crash');
   await expectObjection(world, 'SharedFault');
-});
-
-it('does not restart replicas that all run into one bug', async () => {
-  const world = await healthyWorld();
-  failCart(world, { suspect: { kind: 'Code' }, errors: ['ProgramBug'] });
-  await expectObjection(world, 'SharedInput');
 });

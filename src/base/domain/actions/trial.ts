@@ -75,6 +75,7 @@ export interface TrialSpec {
   readonly client?: { readonly kind: string; readonly name: string } | undefined;
   readonly suspicion?: string | undefined;
   readonly errorClass?: string | undefined;
+  readonly warning?: string | undefined;
   readonly singledOutBy?: string | undefined;
   readonly revision?: string | undefined;
   readonly helped?: { readonly times: number; readonly meanSeconds: number } | undefined;

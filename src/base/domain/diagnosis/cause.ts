@@ -174,11 +174,6 @@ export const RESTART_CHECKS = {
       "its only pod still serves and would stop first, and the server's error may keep a new one from starting",
   },
   SharedFault: { verdict: 'Wait', description: 'another workload began to fail at the same time' },
-  ServerStopped: {
-    verdict: 'Wait',
-    description: 'a database outside the cluster refuses connections',
-  },
-  ServerMayBeDown: { verdict: 'Wait', description: 'the server that it cannot reach may be down' },
   BusyDatabase: {
     verdict: 'Wait',
     description: 'the database is busy, and would get the same statements again',
@@ -187,17 +182,10 @@ export const RESTART_CHECKS = {
     verdict: 'CannotHelp',
     description: 'its pods respond to the kubelet, so the failing calls go elsewhere',
   },
-  RecentEdit: { verdict: 'Wait', description: 'a recent edit has not been ruled out' },
-  SharedInput: {
+  TooEarly: {
     verdict: 'Wait',
-    description: 'all replicas run into one bug, so they share what sets it off',
+    description: 'too little points to the process so far, and the cause may yet show elsewhere',
   },
-  NoLead: {
-    verdict: 'Wait',
-    description:
-      'too little points to the process, and the failures suggest a callee, a volume or certain requests',
-  },
-  TooEarly: { verdict: 'Wait', description: 'a fault of a callee or the network may yet show' },
   SuspectChange: { verdict: 'Wait', description: 'a recent change probably explains the fault' },
   Tried: { verdict: 'CannotHelp', description: 'a new pod did no better' },
   NoSuspicion: {

@@ -37,7 +37,7 @@ export const OUTGROWN = 'Outgrown';
 
 const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts): TrialSpec => {
   const { evidence, pod, measure, suspicion, minSeconds = MIN_TRIAL_SECONDS } = proposal;
-  const { client, errorClass, singledOutBy } = proposal;
+  const { client, errorClass, singledOutBy, warning } = proposal;
   const { boundMs } = evidence.measures;
   return {
     measure,
@@ -46,6 +46,7 @@ const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts
     revision: rollout === null ? update.revision : pod.templateHash,
     ...(suspicion && { suspicion }),
     ...(errorClass && { errorClass }),
+    ...(warning && { warning }),
     ...(singledOutBy && { singledOutBy }),
     ...(client && { client: { kind: client.kind, name: client.name } }),
     ...(measure === 'Latency' && boundMs !== undefined && { slowMs: Math.ceil(boundMs) }),

@@ -152,6 +152,7 @@ const whyAsk = (facts: ActionFacts): Clauses => {
       loggedError &&
         `but it logs ${loggedError}, which a restart ends only if a new session does not get it too`,
     ),
+    because('OtherCause', trial?.warning && `but ${trial.warning}`),
     because('MayBeIntended', trial?.measure === 'Backlog' && consumerDoubt(evidence)),
     { text: plan, isPlan: true, effect: `tries a restart of ${name}: ${plan}` },
     because('ServiceGap', downtimeText(facts)),

@@ -5,11 +5,10 @@
  */
 
 import { isByRequests } from '../../../../base/domain/actions/trial.ts';
-import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
-import { hasSecondClue, mayComeFromClient } from '../causes/second-clue.ts';
-import { type RestartFacts, serverStateOf } from './neighbors.ts';
+import { hasSecondClue } from '../causes/second-clue.ts';
+import type { RestartFacts } from './neighbors.ts';
 import type { Place, RestartProposal } from './proposal.ts';
 
 /** A trial that the rules have yet to allow. */
@@ -57,12 +56,3 @@ export const lacksSecondClue: Test = ({ decision }, { subject, suspicion }) =>
   decision?.leads !== undefined &&
   suspicion !== 'StuckWorker' &&
   !hasSecondClue(decision.leads, subject.workload.ref);
-
-/** A few requests fail, and only their error text points to the workload's own pods. */
-export const restsOnText: Test = (input, { client, subject, proposal }) => {
-  const { check, leads } = input.decision ?? {};
-  const hasOtherLead = restsOnLead(check) && check !== 'OwnError' && check !== 'OutsideService';
-  if (client || !leads || hasOtherLead || proposal.singledOutBy) return false;
-  if (!isByRequests(proposal) || proposal.suspicion === 'OneReplica') return false;
-  return mayComeFromClient(leads) && serverStateOf(input, subject) !== 'Moved';
-};

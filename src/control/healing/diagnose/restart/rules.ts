@@ -1,27 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The rules that forbid the trial of a place. A rule that rests on an observation holds for as long as that is
- * observed. One that rests on a likelihood only delays the trial. `RESTART_CHECKS` in base/domain/diagnosis/cause.ts
- * has the verdict of each rule, and describes it in a sentence. Start at `RULES`, near the end of this file.
+ * The rules that forbid the trial of a place. Each rests on an observation, and holds for as long as that is observed.
+ * What only makes a cure unlikely is in doubts.ts. `RESTART_CHECKS` in base/domain/diagnosis/cause.ts has the verdict
+ * of each rule, and describes it in a sentence. Start at `RULES`, near the end of this file.
  */
 
 import type { Incident } from '../../../../api/incident.ts';
-import { comparesAfterwards, FAILS_ALONE } from '../../../../base/domain/actions/trial.ts';
+import { comparesAfterwards } from '../../../../base/domain/actions/trial.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { type RestartCheck, restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
-import {
-  beganAtMs,
-  isRefusedToCallers,
-  outlastedMs,
-} from '../../../../base/domain/evidence/evidence.ts';
-import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
+import { beganAtMs, outlastedMs } from '../../../../base/domain/evidence/evidence.ts';
 import { isSessionError, originOf } from '../causes/error-meanings.ts';
 import { cluesAt } from '../causes/leads.ts';
 import { isStore } from '../causes/surroundings.ts';
 import { blamedWorker } from '../causes/workers.ts';
 import {
-  failsLessThan,
   guessesOwnProcess,
   isConfirmed,
   isMeasuredByRequests,
@@ -29,13 +23,12 @@ import {
   isSilent,
   lacksSecondClue,
   type RestartCandidate,
-  respondsOnlyToProbes,
   restartsBackend,
-  restsOnText,
   suspectsOwnProcess,
   suspectsUnreachedServer,
   type Test,
 } from './candidate.ts';
+import { isTooEarly } from './doubts.ts';
 import {
   callsGoAstray,
   isOutsideOfPods,
@@ -46,14 +39,12 @@ import {
 import { failsBeyondOnePod, namedPodUid } from './named-pod.ts';
 import {
   followsOutage,
-  hasError,
   holdsData,
   mayBeRecovering,
   type RestartFacts,
   SETTLE_MS,
   simultaneousIncidents,
 } from './neighbors.ts';
-import { loggedErrorOf } from './new-process.ts';
 import { isMeasured, type Place, type RestartProposal } from './proposal.ts';
 import {
   isSeldomCured,
@@ -62,17 +53,8 @@ import {
   stopsOnlyPod,
 } from './service-gaps.ts';
 
-/** How long a user gets to undo a mistake before a restart is tried anyway. */
-const REPAIR_MS = 600_000;
 /** How long after the onset the CPU samples of all pods are waited for. */
 const MAX_SAMPLE_WAIT_MS = 3 * SETTLE_MS;
-
-/** Below this probability, the first suspect is only where the fault shows most. */
-const MIN_LIKELY_PROBABILITY = 0.4;
-
-/** Shares of failed requests. */
-const FEW_ERRORS = 0.1;
-const MOST_REQUESTS = 0.5;
 
 const KINDS_THAT_FAIL_CALLERS = ['Crash', 'Database', 'Unavailable', 'Upstream'];
 
@@ -127,31 +109,6 @@ const sharesFault: Test = (input, candidate) => {
   return isGuess && (!isConfirmed(input) || isSilent(input)) && others.some(mayFailCallers);
 };
 
-/** No lead points to the process or its connections, and the fault has a pattern after which a restart seldom helps. */
-const lacksLead: Test = (input, candidate) => {
-  const error = loggedErrorOf(input, candidate.subject);
-  const mayKeepState = error?.classes.some((each) => errorHas(each, 'mayComeFromClientState'));
-  const failsCalls = error && originOf(error) === 'Call' && !candidate.proposal.singledOutBy;
-  const hasLead = candidate.isNamed || mayKeepState || failsCalls;
-  if (hasLead && !restsOnText(input, candidate)) return false;
-  const { disturbance, symptoms, pods } = input;
-  // Without a ranking there is no probability. The default keeps that from counting as a low one.
-  const { probability = 1, kind, podUid } = disturbance?.suspects[0] ?? {};
-  const mayNotBeReached = disturbance === null && symptoms.every(isRefusedToCallers);
-  if (mayNotBeReached || probability < MIN_LIKELY_PROBABILITY) return true;
-  if (isConfirmed(input)) return false;
-
-  // A new pod gets the same volume, and may not even start if that is full.
-  const volumeMayBeFull =
-    kind === 'Code' && pods.some(({ writableVolume }) => writableVolume !== undefined);
-  if (volumeMayBeFull) return true;
-  // If several replicas all still serve most requests, they probably fail only for some input or callee, as a new pod
-  // would too. That does not apply if the workload is silent, or if the fault is in one pod.
-  const singlesOutPod = Boolean(podUid) || FAILS_ALONE in candidate.proposal.evidence.measures;
-  if (isSilent(input) || singlesOutPod) return false;
-  return pods.length > 1 && failsLessThan(MOST_REQUESTS, candidate);
-};
-
 /** Pods are sampled at different times, so the first to show no CPU time need not be the only one. */
 const mayFindMoreFrozen: Test = ({ decision, onsetMs, nowMs }, { subject, proposal }) => {
   const { ref } = subject.workload;
@@ -196,13 +153,6 @@ const isStoreRecovering: Test = (input, candidate) => {
   );
 };
 
-/** Returns whether the real cause may be a callee or the network, whose faults take a while to show. */
-const mayYetShowOtherCause: Test = (input, candidate) => {
-  if (suspectsUnreachedServer(input, candidate) || restartsBackend(input, candidate)) return true;
-  if (!guessesOwnProcess(input, candidate)) return false;
-  return !isConfirmed(input) || isSeenOnlyByCallers(input) || respondsOnlyToProbes(input);
-};
-
 const isWorkerBusy: Test = ({ decision }) =>
   ['Busy', 'Slowed', 'Paused'].includes(blamedWorker(decision)?.stall ?? '');
 
@@ -215,8 +165,6 @@ const workerLacksServer: Test = ({ decision }) => {
 };
 
 interface Rule {
-  /** For how long after the onset the rule can delay a trial. Without it, the rule has no end. */
-  readonly maxWaitMs?: number;
   /** Selects the trials that the rule is about. Without it, that is all of them. */
   readonly appliesTo?: Test;
   readonly forbids: Test;
@@ -237,12 +185,6 @@ const RULES = {
   NoSecondClue: { appliesTo: restartsBackend, forbids: lacksSecondClue },
   WrongAddress: { forbids: callsGoAstray },
   DependencyDown: { forbids: followsNeighborsOutage },
-  // Few errors may be the first timeouts behind a slow dependency, and a trial could hardly tell them from chance.
-  FewErrors: {
-    maxWaitMs: REPAIR_MS,
-    appliesTo: isMeasuredByRequests,
-    forbids: (input, candidate) => !isConfirmed(input) && failsLessThan(FEW_ERRORS, candidate),
-  },
   Recovering: {
     appliesTo: isMeasuredByRequests,
     forbids: (input, { subject, proposal }) =>
@@ -257,48 +199,15 @@ const RULES = {
   },
   MayNotStart: { forbids: mayNotStartAgain },
   SharedFault: { forbids: sharesFault },
-  // An outdated address does not respond. A host that refuses connections exists, so its database is not running.
-  ServerStopped: {
-    maxWaitMs: REPAIR_MS,
-    appliesTo: suspectsUnreachedServer,
-    forbids: (input, { unreached }) =>
-      unreached === 'Outside' &&
-      (hasError(input, 'StoppedListening') || input.lead?.errorClass === 'StoppedListening'),
-  },
-  ServerMayBeDown: {
-    maxWaitMs: 2 * SETTLE_MS,
-    appliesTo: suspectsUnreachedServer,
-    forbids: (_, { unreached }) => unreached !== 'Ready',
-  },
-  RecentEdit: {
-    maxWaitMs: REPAIR_MS,
-    appliesTo: (input, candidate) =>
-      suspectsOwnProcess(input, candidate) ||
-      (restartsBackend(input, candidate) && !candidate.isNamed),
-    forbids: (input) => !isConfirmed(input) && input.followsEdit && !input.lead,
-  },
-  SharedInput: {
-    maxWaitMs: REPAIR_MS,
-    appliesTo: suspectsOwnProcess,
-    forbids: (input) => input.pods.length > 1 && hasError(input, 'ProgramBug'),
-  },
-  NoLead: {
-    maxWaitMs: REPAIR_MS,
-    appliesTo: (input, candidate) =>
-      suspectsOwnProcess(input, candidate) || restsOnText(input, candidate),
-    forbids: lacksLead,
-  },
-  TooEarly: { maxWaitMs: SETTLE_MS, forbids: mayYetShowOtherCause },
+  TooEarly: { forbids: isTooEarly },
 } as const satisfies Partial<Record<RestartCheck, Rule>>;
 
 /** Returns the name of the first rule that forbids a trial, or `undefined` if none does. */
 export const ruleAgainst = (
   input: RestartFacts,
   candidate: RestartCandidate,
-): RestartCheck | undefined => {
-  const sinceOnsetMs = input.nowMs - input.onsetMs;
-  return (Object.keys(RULES) as (keyof typeof RULES)[]).find((name) => {
-    const { maxWaitMs = Infinity, appliesTo = () => true, forbids }: Rule = RULES[name];
-    return sinceOnsetMs < maxWaitMs && appliesTo(input, candidate) && forbids(input, candidate);
+): RestartCheck | undefined =>
+  (Object.keys(RULES) as (keyof typeof RULES)[]).find((name) => {
+    const { appliesTo = () => true, forbids }: Rule = RULES[name];
+    return appliesTo(input, candidate) && forbids(input, candidate);
   });
-};

@@ -55,7 +55,7 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly looksOverloaded: boolean;
   /** Every workload with a symptom of the fault, the nearest to the cause first. */
   readonly affected: readonly TrialSubject[];
-  /** A release, a setting or a flag probably explains the fault. */
+  /** A release, a setting or a flag probably explains the fault, and its undo has not had its turn. */
   readonly isExplainedByChange: boolean;
   /** A lead names a pod or a workload that no suspect change has singled out, and none of them came with the fault. */
   readonly leadOutweighsChanges: boolean;
@@ -196,11 +196,15 @@ const withDecidedKind = (ranked: Disturbance, decision: Decision | undefined): D
   return isCausedByChange(kind) ? redecided : ranked;
 };
 
-/** Returns `undefined` if the policy can heal no workload of the case, and for a concurrency finding. */
+/**
+ * Returns `undefined` if the policy can heal no workload of the case, and for a concurrency finding.
+ * @param isPastUndo the undo has had its turn, so no change holds a trial back any more
+ */
 export const trialContextOf = (
   state: ClusterState,
   { policy: { metadata }, targets }: WatchedPolicy,
   assessedCase: AssessedCase,
+  isPastUndo: boolean,
 ): TrialContext | undefined => {
   if (isFinding(assessedCase) || assessedCase.incident?.metadata.namespace !== metadata.namespace)
     return undefined;
@@ -234,9 +238,9 @@ export const trialContextOf = (
     suspected: shortages.suspected,
     awaitsCpu: shortages.awaitsCpu === true,
     affected: [...symptomsByWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
-    isExplainedByChange: isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
+    isExplainedByChange: !isPastUndo && isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
     leadOutweighsChanges: leadOutweighsChanges(assessedCase, subject),
-    followsEdit: followsEdit(assessedCase, subject),
+    followsEdit: !isPastUndo && followsEdit(assessedCase, subject),
     isShownAsVictim:
       confirmedCause !== undefined && confirmedCause.workloadUid !== subject.workload.ref.uid,
     history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
@@ -248,7 +252,7 @@ export const trialContextOf = (
 
 /** Which pod to try a remedy on, and how to measure the result. */
 export interface TrialProposal
-  extends Pick<TrialSpec, 'measure' | 'suspicion' | 'errorClass' | 'singledOutBy'> {
+  extends Pick<TrialSpec, 'measure' | 'suspicion' | 'errorClass' | 'singledOutBy' | 'warning'> {
   readonly evidence: Evidence;
   readonly pod: PodFacts;
   readonly container?: string;

@@ -18,6 +18,7 @@ import {
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { RESOURCES } from '../limits/resources.ts';
+import { warningOf } from './doubts.ts';
 import type { RestartFacts } from './neighbors.ts';
 import { hadUselessTrial, hasNewProcessFailed } from './new-process.ts';
 import { placesOf } from './places.ts';
@@ -56,7 +57,9 @@ const outcomeAt = (input: RestartFacts, place: Place): Outcome | undefined => {
   if (hadUselessTrial(input, place.subject)) return { place, rule: 'Tried' };
   const proposal = proposalAt(input, place);
   if (!proposal || (input.looksOverloaded && isMeasured(proposal))) return undefined;
-  return { place, proposal, rule: ruleAgainst(input, { ...place, proposal }) };
+  const candidate = { ...place, proposal };
+  const warning = warningOf(input, candidate);
+  return { place, proposal: { ...proposal, warning }, rule: ruleAgainst(input, candidate) };
 };
 
 const isOnlyPodServing = ({ pods, symptoms }: RestartFacts): boolean =>
@@ -114,10 +117,8 @@ const verdictOf = (input: RestartFacts, { place, proposal, rule }: Outcome): Res
       check: allowed.suspicion,
       proposal: { ...allowed, precedesUndo: true },
     };
-  // A suspect change should be undone first, unless the restart itself completes the fix of a bad deploy. The proposal
-  // is still passed on, because the planner takes it once the undo has failed.
-  if (input.isExplainedByChange && !allowed?.followsFix)
-    return { ...verdictAgainst('SuspectChange'), proposal: allowed };
+  // A suspect change should be undone first, unless the restart itself completes the fix of a bad deploy.
+  if (input.isExplainedByChange && !allowed?.followsFix) return verdictAgainst('SuspectChange');
   return allowed
     ? { verdict: 'MayHelp', check: allowed.suspicion, proposal: allowed }
     : verdictAgainst(rule ?? 'NoSuspicion');

@@ -239,16 +239,16 @@ it('names and documents every check', () => {
     ),
   ).toEqual([]);
   expect(
-    checkLines({ check: 'constructor', restart: { verdict: 'Wait', check: 'NoLead' } }),
+    checkLines({ check: 'constructor', restart: { verdict: 'Wait', check: 'TooEarly' } }),
   ).toEqual([
     expect.stringMatching(/constructor$/),
-    expect.stringContaining(RESTART_CHECKS.NoLead.description),
+    expect.stringContaining(RESTART_CHECKS.TooEarly.description),
   ]);
 });
 
 it('says why a restart waits, unless none is in prospect', () => {
-  expect(whyNoRestart({ verdict: 'Wait', check: 'SharedInput' })).toContain(
-    RESTART_CHECKS.SharedInput.description,
+  expect(whyNoRestart({ verdict: 'Wait', check: 'SharedFault' })).toContain(
+    RESTART_CHECKS.SharedFault.description,
   );
   expect(whyNoRestart({ verdict: 'Wait', check: 'NoSuspicion' })).toBeUndefined();
   expect(whyNoRestart({ verdict: 'CannotHelp', check: 'Tried' })).toContain(
