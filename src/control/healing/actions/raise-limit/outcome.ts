@@ -14,6 +14,7 @@ import { CORE } from '../../diagnose/limits/target.ts';
 import type { Action, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
+import { endedAs } from '../../execute/shared/verdict.ts';
 import { asTrial } from '../../execute/trial/trial.ts';
 import { inPlace } from './in-place.ts';
 
@@ -44,7 +45,7 @@ const killedAgain = (record: HealingAction, pods: readonly ObservedPod[]) => {
   const undoes = ranMs < 1_000 * (trialSpec?.minSeconds ?? 0);
   const result = undoes ? 'is not what it lacks' : 'only delays that; it stays in the template';
   const message = `pod ${pod.facts.name} was OOM-killed with the new template, so a limit of ${raisedLimit?.proposed} ${result}`;
-  return { kind: 'end', phase: 'Failed', reason: 'Ineffective', message, undoes } as const;
+  return { ...endedAs('Same', message), undoes };
 };
 
 export const settle: Action['settle'] = (input) => {
@@ -99,12 +100,7 @@ const verifyTemplate = (check: VerifyInput): VerifyResult => {
   if (cause.type !== UNAVAILABLE) return checkSymptom(check);
   const started = newPods(record, pods);
   return started.length > 0 && started.every(({ facts }) => facts.ready)
-    ? {
-        kind: 'end',
-        phase: 'Succeeded',
-        reason: 'Effective',
-        message: 'the new pods are Ready, and none was OOM-killed',
-      }
+    ? endedAs('Better', 'the new pods are Ready, and none was OOM-killed')
     : {
         kind: 'end',
         phase: 'Inconclusive',
@@ -126,5 +122,5 @@ export const verify = (check: VerifyInput): VerifyResult => {
   // Only a changed template is undone here, because a resize in place has recorded no writes that undo it.
   if (!isTwiceAsFast) return { ...result, undoes: !isInPlace(record) };
   const message = `requests are at least twice as fast, though not as fast as they used to be: ${summary}`;
-  return { ...result, phase: 'Succeeded', reason: 'Effective', message };
+  return { ...result, ...endedAs('Better', message) };
 };

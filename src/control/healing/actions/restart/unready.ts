@@ -8,6 +8,7 @@ import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
+import { endedAs } from '../../execute/shared/verdict.ts';
 
 /** True for the restart that this file is about. A rule on the same trigger has its own checks. */
 const isForOutage = ({ evidence, rule }: ActionFacts): boolean =>
@@ -60,16 +61,6 @@ export const checkReady = (input: VerifyInput): VerifyResult => {
       message: 'the replacement is gone',
     };
   return pod.ready
-    ? {
-        kind: 'end',
-        phase: 'Succeeded',
-        reason: 'Effective',
-        message: `the replacement ${name} is still Ready`,
-      }
-    : {
-        kind: 'end',
-        phase: 'Failed',
-        reason: 'Ineffective',
-        message: `the replacement ${name} has stopped being Ready too`,
-      };
+    ? endedAs('Better', `the replacement ${name} is still Ready`)
+    : endedAs('Same', `the replacement ${name} has stopped being Ready too`);
 };

@@ -22,6 +22,7 @@ import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { podWaitOf, startObstacle } from '../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
+import { byReadyPods, endedAs } from '../../execute/shared/verdict.ts';
 import { MIN_CRASHES } from './pods.ts';
 import { ifWorse, isComparisonDue } from './take-back.ts';
 
@@ -171,7 +172,7 @@ const settleWorkload = (input: SettleInput): SettleResult => {
       : 0;
   const ready = pods.filter(serves).length;
   const newPodsFail = crashes || (isLate && failing.length > 0);
-  if (ready < readyBefore && newPodsFail) {
+  if (byReadyPods(readyBefore, ready, newPodsFail) === 'Worse') {
     const what = `the new pods of ${spec.workload.name} fail, and ${ready} replicas are Ready instead of ${readyBefore}${restartAdvice(record)}`;
     return { kind: 'obsolete', reason: 'Ineffective', what };
   }
@@ -222,14 +223,13 @@ const verdictOn = (check: VerifyInput, problems: readonly IncidentProblem[]): Ve
   const observedMs = Math.min(elapsedMs, watchedMs);
   if (observedMs < windowMs) return { kind: 'continue' };
   const firing = problems.find(({ state }) => state === 'Firing');
-  const end = { kind: 'end', message: 'the symptoms have ended' } as const;
   if (firing === undefined && problems.some(({ state }) => state === 'Clear'))
-    return { ...end, phase: 'Succeeded', reason: 'Effective' };
+    return endedAs('Better', 'the symptoms have ended');
   if (observedMs < windowMs + OVERTIME_MS) return { kind: 'continue' };
   if (firing === undefined) {
     const message = 'no telemetry shows whether the symptoms have ended';
-    return { ...end, phase: 'Inconclusive', reason: 'TooFewSamples', message };
+    return { kind: 'end', phase: 'Inconclusive', reason: 'TooFewSamples', message };
   }
   const message = `${firing.workload} still has the symptom ${firing.detector}; the restored values stay, so apply your manifest again if the change was right`;
-  return unlessSuperseded(check, { ...end, phase: 'Failed', reason: 'Ineffective', message });
+  return unlessSuperseded(check, endedAs('Same', message));
 };

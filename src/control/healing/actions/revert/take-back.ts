@@ -10,7 +10,7 @@
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
-import type { ComparedStep, Outcomes } from '../../../../base/domain/actions/trial.ts';
+import type { ComparedStep } from '../../../../base/domain/actions/trial.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
 import type { Cause } from '../../../../base/domain/diagnosis/cause.ts';
 import {
@@ -25,22 +25,12 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../execute/action.ts';
+import { allWithin, endedAs, lastingRise, share, WINDOW_MS } from '../../execute/shared/verdict.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { placeOf } from './adapters.ts';
 import { isDeleted, type ObjectEdit, type Reversal } from './edits.ts';
 import { needsUndo } from './scope.ts';
 
-const WINDOW_MS = {
-  /** The time before the first write that is compared. */
-  before: 30_000,
-  /** The shortest time that is observed afterwards. */
-  least: 20_000,
-  /** A rise after this time is another fault. */
-  most: 180_000,
-} as const;
-/** The least rise in the share of failed requests, as a difference and in standard errors. */
-const MIN_RISE = { share: 0.1, standardErrors: 3 } as const;
-const MIN_REQUESTS = 10;
 const MAX_WORKLOADS = 24;
 /** For how long after a revert taking it back is offered. */
 const OFFERED_MS = 3_600_000;
@@ -78,31 +68,6 @@ const mayBeOtherChange = (record: HealingAction, changes: readonly ObservedChang
     const { kind, atMs, earliestMs = atMs } = change;
     return (needsUndo(change) || kind === 'Flag') && earliestMs >= countsFromMs(change);
   });
-};
-
-/**
- * Adds up the requests of the steps that lie within a period. `ifWorse` singles out no pod, so these two groups have
- * all.
- */
-const sumOf = (steps: readonly ComparedStep[], fromMs: UnixMs, toMs: UnixMs): Outcomes =>
-  steps
-    .filter((each) => each.fromMs >= fromMs && each.toMs <= toMs)
-    .flatMap(({ others, unassigned }) => [others, unassigned])
-    .reduce((a, b) => ({ total: a.total + b.total, bad: a.bad + b.bad }), { total: 0, bad: 0 });
-
-const shareOf = ({ bad, total }: Outcomes): number => bad / total;
-
-/**
- * Whether the share of failed requests has risen by enough, and by more than chance explains (a two-proportion z-test).
- */
-const isWorse = (before: Outcomes, after: Outcomes): boolean => {
-  const pooled = (before.bad + after.bad) / (before.total + after.total);
-  const standardError = Math.sqrt(pooled * (1 - pooled) * (1 / before.total + 1 / after.total));
-  return (
-    Math.min(before.total, after.total) >= MIN_REQUESTS &&
-    shareOf(after) - shareOf(before) >=
-      Math.max(MIN_RISE.share, MIN_RISE.standardErrors * standardError)
-  );
 };
 
 /** When the revert has taken effect. Without new pods, the values of a mounted file need time to spread. */
@@ -153,33 +118,6 @@ const unlessChangedSince = (
 };
 
 /**
- * Compares the failed requests before a revert (`actedMs`) and since it took effect (`effectiveMs`). Returns both sums
- * if the share has risen at once and stayed up.
- */
-const lastingRise = (steps: readonly ComparedStep[], actedMs: UnixMs, effectiveMs: UnixMs) => {
-  const halfWindowMs = WINDOW_MS.least / 2;
-  const untilMs = Math.max(effectiveMs, ...steps.map(({ toMs }) => toMs));
-  const before = sumOf(steps, actedMs - WINDOW_MS.before, actedMs);
-  const after = sumOf(steps, effectiveMs, untilMs);
-  // After a quick revert, `before` includes good requests from before the fault, which makes any later share look like
-  // a rise. So the share must also be higher than in the last seconds before the revert.
-  const justBefore = sumOf(steps, actedMs - halfWindowMs, actedMs);
-  if (justBefore.total >= MIN_REQUESTS && shareOf(after) - shareOf(justBefore) < MIN_RISE.share)
-    return undefined;
-  // If no request failed right after the revert, the later failures have another cause.
-  const justAfter = sumOf(steps, effectiveMs, effectiveMs + halfWindowMs);
-  if (justAfter.total >= MIN_REQUESTS && justAfter.bad === 0) return undefined;
-  // The share must be higher both at the start and at the end of the time since. That excludes a rise that came only
-  // after a recovery, and one that has passed.
-  const isSteady = [effectiveMs, untilMs - halfWindowMs].every(
-    (ms) => shareOf(sumOf(steps, ms, ms + WINDOW_MS.least)) > shareOf(before),
-  );
-  if (untilMs - effectiveMs < WINDOW_MS.least || !isSteady || !isWorse(before, after))
-    return undefined;
-  return { before, after };
-};
-
-/**
  * Ends a revert after which more requests fail. Returns `undefined` if they do not, or if that is not known. A result
  * of kind `ask` has the caller fetch data, and call again with it in `answers`.
  */
@@ -213,21 +151,22 @@ export const ifWorse = (
     // The query has failed, so it is not known whether more requests fail.
     if (answer.kind !== query.kind) return undefined;
     // A workload with requests only before or only after the revert would distort the comparison.
-    const sides = [sumOf(answer.steps, sinceMs, actedMs), sumOf(answer.steps, effectiveMs, nowMs)];
+    const sides = [
+      allWithin(answer.steps, sinceMs, actedMs),
+      allWithin(answer.steps, effectiveMs, nowMs),
+    ];
     if (sides.every(({ total }) => total > 0)) steps.push(...answer.steps);
   }
   const rise = lastingRise(steps, actedMs, effectiveMs);
   if (rise === undefined) return undefined;
   const { before, after } = rise;
   const worsened = {
-    beforePercent: Math.round(100 * shareOf(before)),
-    afterPercent: Math.round(100 * shareOf(after)),
+    beforePercent: Math.round(100 * share(before)),
+    afterPercent: Math.round(100 * share(after)),
   };
+  const message = `${worsened.afterPercent} % of the requests fail since the revert, and ${worsened.beforePercent} % did before`;
   return unlessChangedSince(check, {
-    kind: 'end',
-    phase: 'Failed',
-    reason: 'Ineffective',
-    message: `${worsened.afterPercent} % of the requests fail since the revert, and ${worsened.beforePercent} % did before`,
+    ...endedAs('Worse', message),
     measurements: { samples: Math.round(after.total), worsened },
   });
 };

@@ -95,7 +95,10 @@ const sharesBug: Test = (input, candidate) =>
 const DOUBTS: readonly { readonly applies: Test; readonly warning: string }[] = [
   { applies: hasFewErrors, warning: 'so few requests fail that the trial may show nothing' },
   { applies: isServerStopped, warning: 'a database outside the cluster refuses connections' },
-  { applies: followsEdit, warning: 'a recent edit may be the cause, and a new pod would get it too' },
+  {
+    applies: followsEdit,
+    warning: 'a recent edit may be the cause, and a new pod would get it too',
+  },
   { applies: sharesBug, warning: 'all replicas run into one bug, so they share what sets it off' },
   { applies: lacksLead, warning: 'the failures suggest a callee, a volume or certain requests' },
 ];

@@ -238,7 +238,8 @@ export const trialContextOf = (
     suspected: shortages.suspected,
     awaitsCpu: shortages.awaitsCpu === true,
     affected: [...symptomsByWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
-    isExplainedByChange: !isPastUndo && isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
+    isExplainedByChange:
+      !isPastUndo && isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
     leadOutweighsChanges: leadOutweighsChanges(assessedCase, subject),
     followsEdit: !isPastUndo && followsEdit(assessedCase, subject),
     isShownAsVictim:

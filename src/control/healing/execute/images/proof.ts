@@ -20,7 +20,7 @@ import { isLiving } from '../../../gather/population.ts';
 import type { SettleInput } from '../action.ts';
 import { keepsCrashing } from '../shared/pod-start.ts';
 import { beganAtMs } from '../shared/replacement/replace.ts';
-import { allOf, sumOf } from '../trial/compare-requests.ts';
+import { allOf, sumOf } from '../shared/verdict.ts';
 
 /** How long a pod is observed: with requests, without any, and at most. */
 const OBSERVED_MS = { serving: 30_000, idle: 60_000, most: 150_000 } as const;

@@ -18,6 +18,7 @@ import { relearned } from '../../detect/relearned.ts';
 import { type FaultRanking, lastingEvidence } from '../../diagnose/causes/ranking.ts';
 import type { VerifyInput, VerifyResult } from '../action.ts';
 import { symptomUidOf, triggerOf } from '../protocol/plan-of-record.ts';
+import { endedAs } from './verdict.ts';
 
 /** The number of samples is stored in the status, and is capped to fit a 32-bit integer. */
 const MAX_INT32 = 2 ** 31 - 1;
@@ -41,32 +42,23 @@ const conclude = (
   if (!hasNewTelemetry)
     return inconclusive(`no telemetry from ${spec.workload.name} since verification began`);
   const samples = Math.min(MAX_INT32, Math.round(evidence.samples));
-  const end = {
-    kind: 'end',
-    measurements: { samples, newestSampleAt: new Date(newestSampleMs).toISOString() },
-  } as const;
+  const measurements = { samples, newestSampleAt: new Date(newestSampleMs).toISOString() };
   // The trigger alone is not enough: the signal of a regression ends with the template that caused it, even if the
   // errors continue. So the diagnosis is asked too whether the workload still has the fault.
   const lasting = lastingEvidence(ranking, metadata.namespace, spec.workload.uid);
   if (evidence.firing || lasting !== undefined) {
     const what = evidence.firing ? summary : (lasting?.[0] ?? summary);
-    return {
-      ...end,
-      phase: 'Failed',
-      reason: 'Ineffective',
-      message: `the symptom persists: ${what}`,
-    };
+    return { ...endedAs('Same', `the symptom persists: ${what}`), measurements };
   }
   // After a restart of the operator, a detector may have learned the slow responses as normal.
   const stillSlow = relearned(spec.cause.measures, evidence);
-  if (stillSlow !== null)
-    return { ...end, phase: 'Failed', reason: 'Ineffective', message: stillSlow };
+  if (stillSlow !== null) return { ...endedAs('Same', stillSlow), measurements };
   // This comes after the failures: a symptom that persists needs no minimum of samples, and only a success does.
   const { minSamples } = spec.limits.verify;
   if (samples < minSamples)
     return inconclusive(`${samples} samples, \`verify.minSamples\` is ${minSamples}`);
   return hasCleared(evidence)
-    ? { ...end, phase: 'Succeeded', reason: 'Effective', message: summary }
+    ? { ...endedAs('Better', summary), measurements }
     : inconclusive(`the symptom has not clearly ended: ${summary}`);
 };
 
@@ -161,7 +153,7 @@ export const unlessSuperseded = (check: VerifyInput, result: VerifyResult): Veri
         `another fault began before a recovery could be seen: Incident ${nextIncident}`,
       );
     const message = `the symptom had ended; what has failed since is Incident ${nextIncident}`;
-    return { kind: 'end', phase: 'Succeeded', reason: 'Effective', message };
+    return endedAs('Better', message);
   });
 };
 

@@ -11,18 +11,12 @@
 
 import type {
   ComparedRequests,
-  ComparedStep,
   Outcomes,
   TrialVerdict,
 } from '../../../../base/domain/actions/trial.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import { evidenceOfChange } from '../../../../theory/inference/shift.ts';
+import { allOf, EVIDENCE, isBelow, type Steps, share, sumOf } from '../shared/verdict.ts';
 
-/**
- * Thresholds for the G-test, as natural logarithms of the likelihood ratio ("nats"). Over all checks of one trial,
- * chance reaches `proof` about once in a thousand trials.
- */
-const EVIDENCE = { slight: 1, hint: 3.5, proof: 7 } as const;
 /** Factors by which one share is compared with another. */
 const FACTOR = {
   /** The trial pod is cured below this fraction of the control's share. */
@@ -75,26 +69,6 @@ export interface RequestResult {
   /** The basis is `Mixed`, and fewer requests fail each second than before. That may well be chance. */
   readonly failsLessOften: boolean;
 }
-
-type Steps = readonly ComparedStep[];
-/** Who served a request. `unassigned`: the telemetry does not say which pod. */
-type Side = 'trial' | 'others' | 'unassigned';
-
-export const sumOf = (steps: Steps, ...sides: readonly Side[]): Outcomes =>
-  steps
-    .flatMap((step) => sides.map((side) => step[side]))
-    .reduce((a, b) => ({ total: a.total + b.total, bad: a.bad + b.bad }), { total: 0, bad: 0 });
-
-export const allOf = (steps: Steps): Outcomes => sumOf(steps, 'trial', 'others', 'unassigned');
-
-/** NaN without requests, so that no comparison holds. */
-const share = ({ total, bad }: Outcomes): number => bad / total;
-
-/** Whether the first share is below `factor` times the second, by more than chance. */
-const isBelow = (low: Outcomes, high: Outcomes, factor: number, nats: number): boolean =>
-  share(low) < factor * share(high) &&
-  evidenceOfChange({ count: low.total, odd: low.bad }, { count: high.total, odd: high.bad }) >=
-    nats;
 
 /** The first, second or last third of the steps, for the index 0, 1 or 2. */
 const third = (steps: Steps, index: number): Steps =>

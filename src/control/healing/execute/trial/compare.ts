@@ -11,14 +11,9 @@ import { comparesAfterwards, isByRequests } from '../../../../base/domain/action
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { BACK_OFF_MS } from '../../../incidents/credit.ts';
+import { allOf, sumOf } from '../shared/verdict.ts';
 import { byClientPods, servesSinceMs } from './compare-client.ts';
-import {
-  allOf,
-  compareRequests,
-  PROMPT_MS,
-  type RequestResult,
-  sumOf,
-} from './compare-requests.ts';
+import { compareRequests, PROMPT_MS, type RequestResult } from './compare-requests.ts';
 import type { Compared, Comparison, Points } from './comparison.ts';
 import { hasFailedSince } from './trial-pod.ts';
 

@@ -10,6 +10,7 @@ import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Action, VerifyInput, VerifyResult } from '../action.ts';
 import { verifyTrigger } from '../rule/rule.ts';
 import { checkSymptom, unlessSuperseded } from '../shared/symptom-check.ts';
+import { endedAs } from '../shared/verdict.ts';
 import { trialGuards } from './guards.ts';
 import type { TrialRemedy } from './remedy.ts';
 import { externalObstacle, hasFailedSince } from './trial-pod.ts';
@@ -51,18 +52,8 @@ const checkTrialPod = ({
   if (message !== null)
     return { kind: 'end', phase: 'Inconclusive', reason: 'ReplacementNotReady', message };
   return hasFailedSince(pod, Date.parse(since))
-    ? {
-        kind: 'end',
-        phase: 'Failed',
-        reason: 'Ineffective',
-        message: `pod ${name} did better at first, and then failed too`,
-      }
-    : {
-        kind: 'end',
-        phase: 'Succeeded',
-        reason: 'Effective',
-        message: `pod ${name} is still Ready`,
-      };
+    ? endedAs('Same', `pod ${name} did better at first, and then failed too`)
+    : endedAs('Better', `pod ${name} is still Ready`);
 };
 
 /** Returns the parts of an action that make it a trial of `remedy`. */

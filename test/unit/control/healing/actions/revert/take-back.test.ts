@@ -40,6 +40,7 @@ const worseOf100 = (
       return {
         fromMs: 5_000 * at,
         toMs: 5_000 * (at + 1),
+        trial: { total: 0, bad: 0 },
         others: { total, bad },
         unassigned: { total: 0, bad: 0 },
       };
