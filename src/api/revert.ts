@@ -15,7 +15,15 @@ export const MAX_REQUESTS = 4 * MAX_REVERTED + 2;
 const writtenObjectSchema = z.object({
   verb: z.enum(['create', 'patch']).describe('How the object is written.'),
   group: z
-    .enum(['', 'apps', 'argoproj.io', 'batch'])
+    .enum([
+      '',
+      'apps',
+      'argoproj.io',
+      'batch',
+      'autoscaling',
+      'networking.k8s.io',
+      'gateway.networking.k8s.io',
+    ])
     .describe('Its API group; empty for the core group.'),
   resource: z
     .enum([
@@ -26,6 +34,9 @@ const writtenObjectSchema = z.object({
       'daemonsets',
       'rollouts',
       'jobs',
+      'horizontalpodautoscalers',
+      'ingresses',
+      'httproutes',
     ])
     .describe('Its resource.'),
   name: objectNameSchema.describe('Its name, in the same namespace.'),

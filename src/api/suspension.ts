@@ -16,6 +16,9 @@ export const LABELLED_KINDS = [
   'Rollout',
   'ConfigMap',
   'Service',
+  'Ingress',
+  'HTTPRoute',
+  'HorizontalPodAutoscaler',
 ] as const;
 
 const suspendedObjectSchema = z.object({

@@ -76,7 +76,21 @@ describe('the chart', () => {
     expect(await objects(['--set=offerFixes=true'])).toEqual(
       await objects([
         '--set=recommendedPolicy.mode=Approve,rbac.rollback=true,revert.enabled=true',
+        '--set=revert.kinds={ConfigMap,Service,Deployment,StatefulSet,Ingress,HTTPRoute,HorizontalPodAutoscaler}',
       ]),
+    );
+  });
+
+  it.each([
+    ['revert.enabled=true', []],
+    ['offerFixes=true', ['horizontalpodautoscalers', 'httproutes', 'ingresses']],
+    ['offerFixes=true,revert.kinds={Service}', []],
+    ['revert.enabled=true,revert.kinds={Ingress}', ['ingresses']],
+  ])('with %s lets `revert` write these routes and autoscalers: %j', async (values, expected) => {
+    const rules = at((await ofRevert(values))[1], 'rules') as { resources: string[] }[];
+    const resources = rules.flatMap((each) => each.resources);
+    expect(resources.filter((each) => /ingress|route|autoscaler/.test(each)).sort()).toEqual(
+      expected,
     );
   });
 

@@ -11,6 +11,11 @@
 {{- $_ := mergeOverwrite $policy (dict "enabled" true "mode" (ternary "Approve" $policy.mode (eq $policy.mode "DryRun"))) -}}
 {{- $_ := mergeOverwrite $values.rbac (dict "rollback" true "nodeMetrics" true) -}}
 {{- $_ := set $values.revert "enabled" true -}}
+{{- /* A list that the user has chosen stays as it is. */ -}}
+{{- $usual := list "ConfigMap" "Service" "Deployment" "StatefulSet" -}}
+{{- if eq (toJson $values.revert.kinds) (toJson $usual) -}}
+{{- $_ := set $values.revert "kinds" (concat $usual (list "Ingress" "HTTPRoute" "HorizontalPodAutoscaler")) -}}
+{{- end -}}
 {{- end -}}
 {{- /* Whoever may write pod templates can already mount any ConfigMap, so this read gives away nothing more. */ -}}
 {{- if $values.rbac.rollback -}}

@@ -7,7 +7,7 @@
 {{- $rules := list -}}
 {{- range $rule := .Files.Get "files/revert-rules.yaml" | fromYamlArray -}}
 {{- range append $.Values.revert.kinds "Incident" | uniq -}}
-{{- if eq (printf "%ss" (lower .)) (first $rule.resources | trimSuffix "/status") -}}
+{{- if eq (ternary "ingresses" (printf "%ss" (lower .)) (eq . "Ingress")) (first $rule.resources | trimSuffix "/status") -}}
 {{- $rules = append $rules $rule -}}
 {{- end -}}
 {{- end -}}

@@ -17,7 +17,7 @@ import {
   SUSPENDED_BY,
   SUSPENDED_PREFIX,
 } from '../../base/domain/cluster/marks.ts';
-import { collectionOf, workloadKind } from '../../base/domain/cluster/workload-kinds.ts';
+import { isRestorable, restorableCollection } from '../../base/domain/cluster/restorable-kinds.ts';
 import type { ObjectName } from '../../base/domain/diagnosis/change.ts';
 import { hashName } from '../../base/domain/runtime/hash-name.ts';
 import { parseJson } from '../../base/domain/runtime/json.ts';
@@ -79,8 +79,8 @@ export const partsOf = ({ others = [], ...first }: Hold): readonly Hold[] => [
 
 export const collectionFor = (kind: string) => {
   if (kind === 'Application') return GITOPS_KINDS.Application;
-  return workloadKind(kind)
-    ? collectionOf(kind)
+  return isRestorable(kind)
+    ? restorableCollection(kind)
     : { group: '', version: 'v1', resource: `${kind.toLowerCase()}s` };
 };
 

@@ -58,7 +58,7 @@ export class RequestedPermissions {
         name: resourceName,
         ...(isUndoneByAbort(kind) && { subresource: 'status' }),
       };
-      if (await this.#isDenied(call, spec.mode))
+      if (await this.isDenied(call, spec.mode))
         return [
           `may not patch ${resource}.${group}, which \`rollback\` needs: ${remedyFor(policy)}`,
         ];
@@ -66,8 +66,11 @@ export class RequestedPermissions {
     return [];
   }
 
-  /** Asks again in a new mode: the upgrade that raises the mode usually grants the permission too. */
-  async #isDenied(resourceAttributes: object, mode: string): Promise<boolean> {
+  /**
+   * Whether the operator is known to lack a permission.
+   * @param mode a policy's. A new mode asks again, since the upgrade that raises it usually grants the permission too.
+   */
+  async isDenied(resourceAttributes: object, mode = ''): Promise<boolean> {
     const nowMs = this.#clock.monoMs();
     // The oldest come first.
     for (const [each, { atMs }] of this.#answers) {

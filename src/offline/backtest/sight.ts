@@ -6,6 +6,7 @@ import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { actionOf, detectorOf } from '../../api/healing-policy.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import { restoresObjects } from '../../base/domain/actions/action-traits.ts';
+import { isRestorable } from '../../base/domain/cluster/restorable-kinds.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { UNAVAILABLE } from '../../base/domain/evidence/outage.ts';
 import type { OtherCluster } from '../../base/domain/telemetry/cluster-labels.ts';
@@ -14,7 +15,6 @@ import {
   type IgnoredCounters,
   ignoredCountersText,
 } from '../../base/domain/telemetry/ignored-counters.ts';
-import { ADAPTERS } from '../../control/healing/actions/revert/adapters.ts';
 import { isTemporal } from '../../control/safety/evaluate-invariants.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import { otherClusterNote } from './other-clusters.ts';
@@ -41,8 +41,8 @@ const revertibleIn = (state: ClusterState, namespace: string): string => {
     .incidents(namespace)
     .flatMap(({ status }) => status?.changes ?? [])
     .filter(
-      ({ suspect, type, operation }) =>
-        suspect && (type === 'Template' ? operation === 'Recreated' : type in ADAPTERS),
+      ({ suspect, type, kind, operation }) =>
+        suspect && (type === 'Template' ? operation === 'Recreated' : isRestorable(kind)),
     )
     .map(({ kind, name }) => `${kind} ${name}`);
   return [...new Set(names)].slice(0, MAX_NAMED).join(', ');

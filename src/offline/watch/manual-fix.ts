@@ -12,7 +12,12 @@ import type { ManualFix, ObjectDifference } from '../../base/domain/actions/reve
 import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import { changeIn } from '../../control/healing/actions/resize/size.ts';
 import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
-import { isDeleted, type ObjectEdit, patchOf } from '../../control/healing/actions/revert/edits.ts';
+import {
+  isDeleted,
+  isLastApplied,
+  type ObjectEdit,
+  patchOf,
+} from '../../control/healing/actions/revert/edits.ts';
 import {
   editsOf,
   type RevertInput,
@@ -32,7 +37,8 @@ const target = ({ kind, name, namespace }: ObjectEdit['object']): string =>
   `${kind.toLowerCase()}/${name} -n ${namespace}`;
 
 /** A list is patched whole, so a patch would show the variables that did not change, and any password among them. */
-const hasSettings = (patch: string): boolean => /"(env|args|command|httpHeaders)":/.test(patch);
+const hasSettings = (patch: string): boolean =>
+  /"(env|args|command|httpHeaders|rules)":/.test(patch);
 
 const ofEdit = (edit: ObjectEdit, { fields = [] }: Partial<ObjectDifference> = {}): Step => {
   const { kind, name, namespace } = edit.object;
@@ -41,7 +47,7 @@ const ofEdit = (edit: ObjectEdit, { fields = [] }: Partial<ObjectDifference> = {
       purpose: `create ${kind} ${name} again from its manifest`,
       command: `kubectl apply -n ${namespace} -f MANIFEST`,
     };
-  const own = edit.fields.filter(({ path }) => path[0] !== 'metadata');
+  const own = edit.fields.filter((each) => !isLastApplied(each));
   const patch = JSON.stringify(patchOf(own, 'healthy'));
   const isFile = own.some(({ healthy }) => typeof healthy === 'string' && healthy.includes('\n'));
   return fields.every((each) => 'after' in each) && !isFile && !hasSettings(patch)

@@ -27,6 +27,8 @@ export interface HealthyVersion {
 export interface Versions extends ServingHistory {
   /** Returns the last healthy version of an object from before a time. */
   before(object: ObjectName, atMs: UnixMs): HealthyVersion | undefined;
+  /** Whether the operator is known to lack the permission to restore an object. */
+  isDenied(object: ObjectName): boolean;
 }
 
 /** The changes to one object that are to be reverted. */
@@ -40,6 +42,8 @@ export interface ChangedObject {
   readonly snapshot: string | undefined;
   /** Paths of other fields that were changed before or since, and that stay as they are. */
   readonly keptPaths: readonly string[];
+  /** The paths that the changes name. Outside of the parts that go back whole, only these are restored. */
+  readonly namedPaths?: readonly string[];
   /** Set if only the ConfigMap checksums of a workload are restored: the paths of those annotations. */
   readonly checksums?: readonly string[];
   /** The replicas from before a deploy, which may be newer than the healthy version. */

@@ -141,6 +141,14 @@ export const APPROVAL_REASONS = {
     when: 'A key, a credential, an access control or another security setting would go back.',
     example: 'The deploy has changed `securityContext`.',
   },
+  OpensAccess: {
+    when: 'A restored route or Service publishes a host or path again, or may loosen who gets in.',
+    example: 'The deploy has added an allowlist to an Ingress.',
+  },
+  OtherSettings: {
+    when: 'A revert writes a route, an autoscaler, or a field other than data, a pod template, replicas, a selector and ports.',
+    example: 'An Ingress gets its previous backend back.',
+  },
   SingleSource: {
     when: 'Only telemetry shows the fault of a pod, or its growing memory may be page cache.',
     example: 'A Ready pod fails its requests.',

@@ -4,6 +4,7 @@
  * a suspension, which would deploy the bad values again. Pure.
  */
 import type { GitDeploy } from '../../../api/incident-source.ts';
+import { HPA, isRoute } from '../../../base/domain/cluster/restorable-kinds.ts';
 import { workloadKind } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { ObjectName } from '../../../base/domain/diagnosis/change.ts';
 import { at, listAt } from '../../../kubernetes/objects/raw-json.ts';
@@ -15,6 +16,7 @@ type Objects = GitDeploy['objects'];
 
 const valuesOf = ({ kind, keys, replicas }: Objects[number], raw: unknown): unknown => {
   if (kind === 'Service') return [at(raw, 'spec', 'selector'), at(raw, 'spec', 'ports')];
+  if (isRoute(kind) || kind === HPA) return [at(raw, 'spec'), at(raw, 'metadata', 'annotations')];
   if (kind !== 'ConfigMap') return replicas ? at(raw, 'spec', 'replicas') : null;
   return ['data', 'binaryData'].map(
     (part) => keys?.map((key) => at(raw, part, key)) ?? at(raw, part),

@@ -213,6 +213,16 @@ export class ChangeLog {
     return this.#namespaces.get(object.namespace)?.snapshots.get(keyOf(object));
   }
 
+  /** The HorizontalPodAutoscalers of a namespace, each with the workload that it scales as `Kind/name`. */
+  autoscalers(namespace: string): readonly { name: string; workload: string | undefined }[] {
+    return [...(this.#namespaces.get(namespace)?.snapshots ?? [])].flatMap(([key, snapshot]) => {
+      const [kind, name = ''] = key.split('/');
+      return kind === 'HorizontalPodAutoscaler'
+        ? { name, workload: templateIn(snapshot).scope.workload }
+        : [];
+    });
+  }
+
   /** The changes to the objects of a namespace since a time, whatever they reach. */
   in(namespace: string, fromMs: UnixMs): readonly ObservedChange[] {
     return this.#entries

@@ -95,9 +95,24 @@ export const revert: Revert = underGit({
     'Undoes a deploy or an edit: returns its objects to the last state that was healthy as a whole.',
   params: revertParams,
   rbac: [{ apiGroups: [''], resources: ['pods/eviction'], verbs: ['create'] }],
-  // Writing a ConfigMap or a template can run code, and writing a Service redirects traffic.
+  // Writing a ConfigMap or a template can run code, and writing a Service or a route redirects traffic.
   rbacOnRequest: [
     { apiGroups: [''], resources: ['configmaps', 'services'], verbs: ['get', 'create', 'patch'] },
+    {
+      apiGroups: ['networking.k8s.io'],
+      resources: ['ingresses'],
+      verbs: ['get', 'create', 'patch'],
+    },
+    {
+      apiGroups: ['gateway.networking.k8s.io'],
+      resources: ['httproutes'],
+      verbs: ['get', 'create', 'patch'],
+    },
+    {
+      apiGroups: ['autoscaling'],
+      resources: ['horizontalpodautoscalers'],
+      verbs: ['get', 'patch'],
+    },
     {
       apiGroups: ['apps'],
       resources: ['daemonsets', 'deployments', 'statefulsets'],

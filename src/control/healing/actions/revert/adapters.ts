@@ -1,58 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
-/**
- * Says which kinds of change a revert can undo, and which parts of each object it restores. Nothing else is ever
- * written.
- */
+/** Says which fields of an object a revert may write, and what it keeps of a healthy object to do so. */
 
-import { collectionOf, isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
-import type {
-  ChangeKind,
-  ObjectName,
-  ObservedChange,
-} from '../../../../base/domain/diagnosis/change.ts';
-import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { FLOOR } from '../../../../base/domain/cluster/marks.ts';
+import { isRoute, restorableCollection } from '../../../../base/domain/cluster/restorable-kinds.ts';
+import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
+import type { ChangeKind, ObjectName } from '../../../../base/domain/diagnosis/change.ts';
+import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 
-interface Adapter {
-  /** The parts of the object that are restored. */
-  readonly parts: readonly (readonly string[])[];
-  /** Whether this change can be undone. @param healthy the manifest to return to */
-  accepts(change: ObservedChange, healthy: unknown): boolean;
-}
-
-/**
- * Whether a Service is reachable only inside the cluster. No other deleted Service is created again, since that would
- * open a port to the outside, or order a load balancer.
- */
-const isInternalService = (manifest: unknown): boolean =>
-  (at(manifest, 'spec', 'type') ?? 'ClusterIP') === 'ClusterIP' &&
-  listAt(manifest, 'spec', 'externalIPs').length === 0;
-
-/** A kind of change that has no row here is never undone. */
-export const ADAPTERS: Readonly<Partial<Record<ChangeKind, Adapter>>> = {
-  ConfigMap: { parts: [['data'], ['binaryData']], accepts: () => true },
-  Service: {
-    parts: [
-      ['spec', 'selector'],
-      ['spec', 'ports'],
-    ],
-    accepts: ({ operation, fields }, healthy) =>
-      // An edit is accepted only if it changed nothing but the selector and the ports, which are all that is restored.
-      operation === 'Deleted'
-        ? isInternalService(healthy)
-        : fields.every(({ path }) => /^spec\.(selector|ports)/.test(path)),
-  },
-  Replicas: { parts: [['spec', 'replicas']], accepts: () => true },
-  Template: { parts: [['spec', 'template']], accepts: ({ operation }) => operation !== 'Deleted' },
+/** The parts of an object that go back whole with a kind of change. Any other field does only if a change names it. */
+export const PARTS: Readonly<Partial<Record<ChangeKind, readonly (readonly string[])[]>>> = {
+  ConfigMap: [['data'], ['binaryData']],
+  Template: [['spec', 'template']],
+  Replicas: [['spec', 'replicas']],
+  Service: [
+    ['spec', 'selector'],
+    ['spec', 'ports'],
+  ],
+  Route: [['spec']],
+  Autoscaler: [['spec']],
 };
 
-export const isRevertibleWorkload = (kind: string): boolean => isHealable(kind);
+/** The fields of `spec` that are never written. */
+const FIXED_FIELDS = {
+  // These are immutable, or allocated by Kubernetes.
+  Service: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'],
+  workload: [
+    // Immutable.
+    ...['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'],
+    // The previous value could delete volumes, pods or revisions, or end a pause that someone wants.
+    ...['persistentVolumeClaimRetentionPolicy', 'ordinals', 'revisionHistoryLimit', 'paused'],
+    // An Argo Rollout would take another template, or restart.
+    ...['workloadRef', 'restartAt'],
+  ],
+};
+
+/** Matches the labels and annotations that tools keep for their own records, and Homeostat's marks. */
+const BOOKKEEPING =
+  /^([\w.-]+\.)?(homeostat\.dev|helm\.sh|fluxcd\.io|argoproj\.io)\/|^(deployment\.kubernetes\.io|deprecated\.daemonset|kubectl\.kubernetes\.io)|^kubernetes\.io\/change-cause$/;
+
+/** Whether a field is never written. @param path as the change log names it, such as `spec.strategy` */
+export const isFixed = (kind: string, path: string): boolean => {
+  const [part, field = '', ...key] = path.split('.');
+  if (part === 'metadata')
+    return !['labels', 'annotations'].includes(field) || BOOKKEEPING.test(key.join('.'));
+  if (part !== 'spec') return part !== 'data' && part !== 'binaryData';
+  if (kind === 'Service') return FIXED_FIELDS.Service.includes(field);
+  return isHealable(kind) && FIXED_FIELDS.workload.includes(field);
+};
+
+/** Whether a Service is reachable only inside the cluster. */
+export const isInternalService = (service: unknown): boolean =>
+  !['NodePort', 'LoadBalancer'].includes(textAt(service, 'spec', 'type')) &&
+  listAt(service, 'spec', 'externalIPs').length === 0;
+
+/** Whether a deleted object is created again. An external Service is not, since it would come back with a new address. */
+export const isCreatedAgain = (kind: string, healthy: unknown): boolean =>
+  kind === 'ConfigMap' || isRoute(kind) || (kind === 'Service' && isInternalService(healthy));
+
+/** Whether a ReplicaHold has raised the minimum of an autoscaler, which is then neither kept as healthy nor written. */
+export const isHeld = (raw: unknown): boolean =>
+  textAt(raw, 'metadata', 'annotations', FLOOR) !== '';
 
 /** Returns where the API server keeps an object. */
 export const placeOf = ({ kind, namespace, name }: ObjectName) => ({
-  ...(kind === 'ConfigMap' || kind === 'Service'
-    ? { group: '', version: 'v1', resource: `${kind.toLowerCase()}s` }
-    : collectionOf(kind)),
+  ...restorableCollection(kind),
   namespace,
   name,
 });
@@ -70,30 +82,42 @@ export const autoscalerOf = (
 const picked = (raw: unknown, ...names: readonly string[]) =>
   Object.fromEntries(names.map((name) => [name, at(raw, name)]));
 
-/** Reduces an object to what is needed to restore it, and to know who owns it. */
-export const manifestOf = (kind: string, raw: unknown): object => {
-  const metadata = at(raw, 'metadata');
-  const spec = at(raw, 'spec');
-  if (isRevertibleWorkload(kind))
-    return {
-      metadata: { annotations: picked(at(metadata, 'annotations'), LAST_APPLIED) },
-      spec: picked(spec, 'template', 'replicas'),
-    };
-  // A cluster IP that Kubernetes allocated is dropped, since another Service may have it by the time this one is
-  // created again. An IP that the user's manifest sets is kept: the field is immutable, so the next deploy would fail
-  // on any other. The manifest sets it if the Service is headless, or if a field manager owns the field.
+/**
+ * Drops a cluster IP that Kubernetes allocated, since another Service may have it by the time this one is created
+ * again. An IP that the user's manifest sets is kept: the field is immutable, so the next deploy would fail on any
+ * other. The manifest sets it if the Service is headless, or if a field manager owns the field.
+ */
+const withoutAllocatedAddress = (service: unknown): unknown => {
   const setsOwnAddress =
-    textAt(spec, 'clusterIP') === 'None' ||
-    listAt(metadata, 'managedFields').some((each) =>
+    textAt(service, 'spec', 'clusterIP') === 'None' ||
+    listAt(service, 'metadata', 'managedFields').some((each) =>
       ['f:clusterIP', 'f:clusterIPs'].some((field) => at(each, 'fieldsV1', 'f:spec', field)),
     );
-  const { clusterIP: _, clusterIPs: __, ...withoutAddress } = Object(spec);
+  const { clusterIP: _, clusterIPs: __, ...rest } = Object(at(service, 'spec'));
+  return setsOwnAddress ? at(service, 'spec') : rest;
+};
+
+/** A workload's records, such as its revision, change with each rollout, and would make equal versions differ. */
+const workloadMetadata = (raw: unknown): object => {
+  const without = (part: string) =>
+    Object.fromEntries(
+      Object.entries(textsAt(raw, 'metadata', part)).filter(
+        ([key]) => key === LAST_APPLIED || !BOOKKEEPING.test(key),
+      ),
+    );
+  return { labels: without('labels'), annotations: without('annotations') };
+};
+
+/** Reduces an object to what is needed to restore it, and to know who owns it. */
+export const manifestOf = (kind: string, raw: unknown): object => {
+  const { group, version } = restorableCollection(kind);
   return {
-    apiVersion: 'v1',
+    apiVersion: group === '' ? version : `${group}/${version}`,
     kind,
-    metadata: picked(metadata, 'labels', 'annotations', 'ownerReferences', 'managedFields'),
-    ...(kind === 'Service'
-      ? { spec: setsOwnAddress ? spec : withoutAddress }
-      : picked(raw, 'data', 'binaryData', 'immutable')),
+    metadata: isHealable(kind)
+      ? workloadMetadata(raw)
+      : picked(at(raw, 'metadata'), 'labels', 'annotations', 'ownerReferences', 'managedFields'),
+    ...picked(raw, 'spec', 'data', 'binaryData', 'immutable'),
+    ...(kind === 'Service' && { spec: withoutAllocatedAddress(raw) }),
   };
 };

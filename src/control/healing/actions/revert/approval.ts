@@ -22,12 +22,14 @@ import { unreadableDependencies } from '../../execute/shared/deploy/dependencies
 import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
 import { onDeleteWarning } from '../undo/on-delete.ts';
 import { addsSomething } from './edits.ts';
+import { exposureWarnings, settingsWarnings } from './exposure.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import { gitNote } from './git.ts';
 import {
   editsOf,
   evictsStuckPods,
   hasStartedSince,
+  liveOf,
   neededByPrevious,
   needsRestart,
   predict,
@@ -65,7 +67,7 @@ const helmNote = (facts: RevertInput): string | undefined => {
   const missesFields = editsOf(facts).some(
     ({ owners, fields, object }) =>
       owners[0]?.operation === 'Update' &&
-      (fields.some(addsSomething) || isUndoneByAbort(object.kind)),
+      (fields.some(addsSomething) || isUndoneByAbort(object.kind) || object.kind === 'HTTPRoute'),
   );
   return missesFields
     ? `Helm's next upgrade would keep some of the restored fields, so first ${goBack}`
@@ -143,6 +145,7 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
       because('NodeAgent', replacesPods(each) && nodeAtRisk(each)),
       because('PreviousUnproven', unreadableDependencies(neededByPrevious(each), each)),
     ]),
+    ...editsOf(facts).flatMap((each) => settingsWarnings(each, liveOf(facts, each))),
     ...proposed,
   ]);
   return [...new Map(all.map((each) => [each.text, each])).values()];
@@ -174,11 +177,15 @@ export const whyAsk = (facts: RevertInput): Clauses => {
     ...doubtsOf(facts, earlier?.name),
     ...[...(revert?.notes ?? []), ...consequencesOf(facts), helmNote(facts)].map(note),
   ];
-  const maxFieldsLength = Math.max(MAX_LENGTH.fields, MAX_LENGTH.reason - clausesText(rest).length);
+  const exposure = editsOf(facts).flatMap((each) => exposureWarnings(each, liveOf(facts, each)));
+  const maxFieldsLength = Math.max(
+    MAX_LENGTH.fields,
+    MAX_LENGTH.reason - clausesText([...exposure, ...rest]).length,
+  );
   const fields = fieldsText(writtenFields(editsOf(facts), revert?.key ?? ''), maxFieldsLength);
   const plan: Clause = { text: `the revert restores ${fields}`, isPlan: true };
   const opening = openingOf(facts);
   // If the request is too long, the opening keeps its reason but loses its text: the Incident lists the changes too.
-  const fits = clausesText([opening, plan, ...rest]).length <= MAX_LENGTH.reason;
-  return [fits ? opening : { ...opening, text: '' }, plan, ...rest];
+  const fits = clausesText([...exposure, opening, plan, ...rest]).length <= MAX_LENGTH.reason;
+  return [...exposure, fits ? opening : { ...opening, text: '' }, plan, ...rest];
 };

@@ -10,6 +10,7 @@
 import { because, type Clauses } from '../../../../base/domain/actions/approval-case.ts';
 import { serves, type WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { ChangedObject } from '../../../../base/domain/actions/revert.ts';
+import { HPA, isRestorable } from '../../../../base/domain/cluster/restorable-kinds.ts';
 import { hasOrdinals } from '../../../../base/domain/cluster/workload-kinds.ts';
 import {
   isHomeostatChange,
@@ -20,9 +21,11 @@ import { addedReplicas } from '../../../../base/domain/diagnosis/changes/outage-
 import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
+import { isKedasOwn } from '../../../../kubernetes/objects/replica-owner.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
-import { ADAPTERS } from './adapters.ts';
+import { isCreatedAgain, isFixed } from './adapters.ts';
 import { checksumAt } from './fields.ts';
 import { changesWorkload, IN_A_ROW_MS, needsUndo, type Scope } from './scope.ts';
 
@@ -39,12 +42,17 @@ const NO_VERSION = { manifest: '{}', sinceMs: 0, isLoaded: true } as const;
 
 type Changes = readonly ObservedChange[];
 
-/** An empty decision leaves the object as it is. */
+/** An object is restored (`changed`), cannot be (`refusal`), or may stay as it is (neither). */
 export interface RevertDecision {
   readonly changed?: ChangedObject;
   readonly doubts?: Clauses;
   /** Why there is no way back. */
   readonly refusal?: string;
+  /**
+   * Names the object as `Kind/name` if only Homeostat cannot restore it, so that the deploy's own tool still may.
+   * `changed` is set too if nothing but the permission is missing.
+   */
+  readonly unrestorable?: string;
   /** Someone has changed a suspect again, which may be the fix. */
   readonly isOutdated?: boolean;
 }
@@ -55,12 +63,32 @@ export const nameOf = ({ object }: Pick<ObservedChange, 'object'>): string =>
 export const pathsOf = (changes: Changes): readonly string[] =>
   changes.flatMap(({ fields }) => fields.map(({ path }) => path));
 
-/** Whether the log names the changed keys. For a large ConfigMap it knows only that `data` has changed. */
+const cannotRestore = ({ object }: ObservedChange, refusal: string): RevertDecision => ({
+  refusal,
+  unrestorable: keyOf(object),
+});
+
+/** Whether the log names the changed keys. For a large map, such as `data`, it knows only that the map has changed. */
 const changesSingleKeys = ({ kind, operation, fields }: ObservedChange): boolean =>
-  kind === 'ConfigMap' &&
   operation === 'Updated' &&
   fields.length > 0 &&
-  fields.every(({ path }) => path.includes('.'));
+  fields.every(({ path }) =>
+    kind === 'ConfigMap' ? path.includes('.') : /^metadata\.\w+\./.test(path),
+  );
+
+/** Says why an object cannot return to a known version; `undefined` if it can. */
+const whyUnrestorable = (objectChanges: Changes, last: ObservedChange, manifest: unknown) => {
+  const { kind } = last.object;
+  // A deletion matters only if it is the last change, since the object was otherwise created again.
+  if (last.operation === 'Deleted' && !isCreatedAgain(kind, manifest))
+    return `a revert cannot undo the deletion of ${nameOf(last)}`;
+  if (kind === HPA && isKedasOwn(manifest))
+    return `${nameOf(last)} belongs to KEDA, which would overwrite a revert`;
+  const paths = pathsOf(objectChanges);
+  return paths.length > 0 && paths.every((path) => isFixed(kind, path))
+    ? `a revert never writes ${nameList(paths)} of ${nameOf(last)}`
+    : undefined;
+};
 
 /** Returns the later changes to the same parts of the object, which the revert does not undo. */
 const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
@@ -75,6 +103,15 @@ const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
     return each.atMs > sinceMs && !changes.includes(each) && !isRestartOnly(each);
   });
 
+/** The paths that a change names outside of a workload's template and replicas, which have their own rules. */
+const namedPathsOf = (change: ObservedChange): readonly string[] => {
+  if (['Template', 'Replicas'].includes(change.kind)) return [];
+  // Without fields, the previous version of the route was not seen, and any annotation may have changed.
+  return change.kind === 'Route' && change.fields.length === 0
+    ? ['metadata.annotations']
+    : pathsOf([change]);
+};
+
 /**
  * Decides whether one object can return to its healthy version.
  * @param objectChanges the changes of the object that are to be undone
@@ -86,14 +123,16 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
   const { object, atMs, earliestMs = atMs } = first;
   const { state, versions } = scope.context;
   const later = laterThan(scope, objectChanges);
-  // A rollback or another revert has already restored the object.
+  // A rollback or another revert has already restored the object, or a ReplicaHold has raised its minimum.
   if (later.length > 0 && later.every(isHomeostatChange)) return {};
   const keptPaths = pathsOf(later);
-  // Later changes may stay only if they edit other keys of a ConfigMap.
+  const paths = pathsOf(objectChanges);
+  // Later changes may stay only if they edit other keys of a ConfigMap, or other labels and annotations.
   const isUntouched =
     later.length === 0 ||
-    ([...objectChanges, ...later].every(changesSingleKeys) &&
-      !pathsOf(objectChanges).some((path) => keptPaths.includes(path)));
+    (later.every(changesSingleKeys) &&
+      objectChanges.every((each) => each.kind !== 'ConfigMap' || changesSingleKeys(each)) &&
+      !paths.some((path) => keptPaths.includes(path)));
   if (!isUntouched)
     return {
       refusal: `${nameOf(first)} has been changed again since`,
@@ -102,23 +141,44 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
   // If no change needs an undo by itself, only checksums or an ordinary scaling go back, which need no healthy version.
   const healthy =
     versions.before(object, atMs) ?? (objectChanges.some(needsUndo) ? undefined : NO_VERSION);
+  const denial =
+    versions.isDenied(object) &&
+    cannotRestore(
+      last,
+      `Homeostat may not write ${nameOf(last)} (see the chart values \`revert.kinds\` and \`revert.namespaces\`)`,
+    );
   if (healthy === undefined)
-    return {
-      refusal: `no healthy version of ${nameOf(first)} is known (it had not been healthy for \`revert.healthyFor\`, is too large, or belongs to no target of the policy)`,
-    };
+    return (
+      denial ||
+      cannotRestore(
+        last,
+        `no healthy version of ${nameOf(last)} is known (it had not been healthy for \`revert.healthyFor\`, is too large, or belongs to no target of the policy)`,
+      )
+    );
   const manifest: unknown = JSON.parse(healthy.manifest);
-  // A deletion matters only if it is the last change, since the object was otherwise created again.
-  const refused = objectChanges
-    .filter((each) => each.operation !== 'Deleted' || each === last)
-    .find((each) => !ADAPTERS[each.kind]?.accepts(each, manifest));
-  if (refused !== undefined)
-    return {
-      refusal: `a revert cannot undo ${refused.operation === 'Deleted' ? 'the deletion of' : 'this change to'} ${nameOf(refused)}`,
-    };
-  const kinds = [...new Set(objectChanges.map(({ kind }) => kind))];
-  const snapshot = state.changes.snapshot(object);
-  const { manager } = objectChanges.findLast(needsUndo) ?? last;
-  return { changed: { object, kinds, manager, atMs: earliestMs, healthy, snapshot, keptPaths } };
+  const obstacle = whyUnrestorable(objectChanges, last, manifest);
+  if (obstacle !== undefined) return cannotRestore(last, obstacle);
+  const fixed = [...new Set(paths.filter((path) => isFixed(object.kind, path)))];
+  return {
+    ...denial,
+    changed: {
+      object,
+      kinds: [...new Set(objectChanges.map(({ kind }) => kind))],
+      manager: (objectChanges.findLast(needsUndo) ?? last).manager,
+      atMs: earliestMs,
+      healthy,
+      snapshot: state.changes.snapshot(object),
+      keptPaths,
+      // A stored version without `kind` has only the template and the replicas, so any other field would be removed.
+      namedPaths: at(manifest, 'kind') ? objectChanges.flatMap(namedPathsOf) : [],
+    },
+    doubts: [
+      because(
+        'PartialUndo',
+        fixed.length > 0 && `${nameList(fixed)} of ${nameOf(last)} is never written, and stays`,
+      ),
+    ],
+  };
 };
 
 /**
@@ -133,7 +193,8 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
 const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Changes) => {
   const kept: string[] = [];
   const undone: string[] = [];
-  if (!objectChanges.every(changesSingleKeys)) return { kept, undone };
+  const isData = ({ kind }: ObservedChange): boolean => kind === 'ConfigMap';
+  if (!objectChanges.filter(isData).every(changesSingleKeys)) return { kept, undone };
   const deployMs = scope.suspected.fromMs - DEPLOY_MS.usual;
   const readyPodStartsMs = scope
     .podsOf(scope.first)
@@ -142,6 +203,7 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Chang
     .filter(
       (each) =>
         keyOf(each.object) === keyOf(changed.object) &&
+        isData(each) &&
         changesSingleKeys(each) &&
         !isHomeostatChange(each),
     )
@@ -180,6 +242,9 @@ const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision =
   );
   const { changed, ...rest } = decideRestore(scope, objectChanges);
   if (changed === undefined) return staysInUse ? rest : {};
+  // No pod reads a label or an annotation.
+  if (!changed.kinds.includes('ConfigMap'))
+    return { ...rest, changed: { ...changed, readers: [] } };
   const { kept, undone } = earlierEdits(scope, changed, objectChanges);
   // If only one field changed, its new value is the fault, so there is no rotation to warn of.
   const hasSeveralFields = pathsOf(scope.changes.filter(needsUndo)).length > 1;
@@ -187,12 +252,14 @@ const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision =
     ? pathsOf(objectChanges).filter((path) => CREDENTIAL.test(path) && !kept.includes(path))
     : [];
   return {
+    ...rest,
     changed: {
       ...changed,
       keptPaths: [...changed.keptPaths, ...kept],
       readers: readers.map(({ ref }) => keyOf(ref)),
     },
     doubts: [
+      ...(rest.doubts ?? []),
       because(
         'SecurityControl',
         credentials.length > 0 &&
@@ -266,7 +333,7 @@ const unprovenTemplateBefore = (scope: Scope, workload: WorkloadFacts, beforeMs:
       scope.isUnproven(each),
   );
 
-/** Decides what goes back in a workload: its whole template or only its checksums, and its replicas. */
+/** Decides what goes back in a workload: its whole template or only its checksums, its replicas, and its settings. */
 const decideWorkload = (
   scope: Scope,
   workload: WorkloadFacts,
@@ -289,10 +356,11 @@ const decideWorkload = (
   const restoresScaling = scalings.length > 0 && restoresReplicas(scope, scalings);
   const { changed, ...rest } = decideRestore(
     scope,
-    objectChanges.filter(({ kind }) =>
-      // Scalings and template changes are each restored all together, or not at all.
-      kind === 'Replicas' ? restoresScaling : isRelease || restoresOnlyChecksums,
-    ),
+    // Scalings and template changes are each restored all together, or not at all.
+    objectChanges.filter((each) => {
+      if (each.kind === 'Replicas') return restoresScaling;
+      return each.kind === 'Template' ? isRelease || restoresOnlyChecksums : needsUndo(each);
+    }),
   );
   const { name } = workload.ref;
   // The healthy template may be older than a change that never proved itself, and restoring it undoes that change
@@ -303,6 +371,7 @@ const decideWorkload = (
   if (unproven && unproven.atMs < scope.suspected.fromMs - IN_A_ROW_MS)
     return { refusal: `${name} was never seen healthy with its previous template` };
   const doubts = [
+    ...(rest.doubts ?? []),
     because(
       'PartialUndo',
       checksums.unknown.length > 0 &&
@@ -324,9 +393,10 @@ const decideWorkload = (
   ];
   if (changed === undefined) return { ...rest, doubts };
   return {
+    ...rest,
     changed: {
       ...changed,
-      keptPaths: checksums.kept,
+      keptPaths: [...changed.keptPaths, ...checksums.kept],
       ...(restoresOnlyChecksums && { checksums: checksums.restored }),
       // A scaling to zero returns to the replicas of the healthy version, and any other to those from just before it.
       ...(restoresScaling &&
@@ -343,17 +413,19 @@ const decideWorkload = (
 export const changesAddress = (change: ObservedChange): boolean =>
   pathsOf([change]).some((path) => /\]\.ports$|metadata\.labels(?!.*(chart|version)$)/.test(path));
 
-/**
- * Decides on a kind that a revert never writes, such as a route, a policy or a quota. Its change may stay if it came
- * with the deploy, is no suspect, and fits the previous pods too.
- */
-const decideUnwritable = (scope: Scope, change: ObservedChange): RevertDecision => {
+/** Whether a change that cannot be restored may stay: it is no suspect, and the previous pods work with it too. */
+const mayStay = (scope: Scope, change: ObservedChange): boolean => {
+  if (scope.isSuspect(change)) return false;
+  if (['Settings', 'Autoscaler'].includes(change.kind)) return true;
+  // Nothing is known of what a Secret has, so the previous pods may not work with one that came with the deploy.
+  if (change.kind === 'Secret') return !scope.isDeployed(change);
   const changesRouting = (each: ObservedChange): boolean =>
     each.kind === 'Service' ? needsUndo(each) : changesAddress(each);
-  const mayStay =
-    scope.isDeployed(change) && !scope.isSuspect(change) && !scope.changes.some(changesRouting);
-  if (mayStay) return {};
-  return { refusal: `${nameOf(change)} changed with it, and Homeostat never writes that kind` };
+  return (
+    ['Route', 'NetworkPolicy', 'Quota'].includes(change.kind) &&
+    scope.isDeployed(change) &&
+    !scope.changes.some(changesRouting)
+  );
 };
 
 /**
@@ -384,32 +456,65 @@ const decidePrunedConfigMaps = (
   });
 };
 
-/** Decides on one object by its kind, given all its changes in the scope. */
+/** Decides on one object that is no workload of the scope, given its changes that need an undo. */
+const decideOther = (scope: Scope, changes: Changes, last: ObservedChange): RevertDecision => {
+  const { kind } = last.object;
+  if (kind === 'ConfigMap') return decideConfigMap(scope, changes);
+  // A changed template that belongs to no workload in scope is that of a Deployment which a Rollout refers to.
+  if (changes.some((each) => each.kind === 'Template'))
+    return cannotRestore(
+      last,
+      `the template is in ${nameOf(last)}, which a Rollout names as its \`workloadRef\``,
+    );
+  // A Helm revision stands for its objects. It counts by itself only if none of them was seen to change.
+  if (last.kind === 'Release')
+    return scope.changes.some((each) => each.kind !== 'Release' && !isRestartOnly(each))
+      ? {}
+      : cannotRestore(last, `Helm release ${last.object.name} changed nothing that Homeostat sees`);
+  return isRestorable(kind)
+    ? decideRestore(scope, changes)
+    : cannotRestore(last, `${nameOf(last)} changed with it, and Homeostat never writes that kind`);
+};
+
+/** Decides on one object, given all its changes in the scope. */
 const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[] => {
   const workload = [...scope.workloads].find((each) =>
     changes.some((one) => changesWorkload(one, each)),
   );
-  if (workload !== undefined) {
-    const decision = decideWorkload(scope, workload, changes);
-    if (!decision.changed) return [decision];
-    return [decision, ...decidePrunedConfigMaps(scope, workload, decision.changed)];
-  }
   const toUndo = changes.filter(needsUndo);
   const last = toUndo.at(-1);
-  if (last === undefined) return [];
-  if (last.kind === 'ConfigMap') return [decideConfigMap(scope, toUndo)];
-  if (last.kind === 'Service') return [decideRestore(scope, toUndo)];
-  // A changed template that belongs to no workload in scope is that of a Deployment which a Rollout refers to.
-  if (last.kind === 'Template') {
-    const refusal = `the template is in ${nameOf(last)}, which a Rollout names as its \`workloadRef\``;
-    return [{ refusal }];
-  }
-  return [decideUnwritable(scope, last)];
+  const decision = workload
+    ? decideWorkload(scope, workload, changes)
+    : last && decideOther(scope, toUndo, last);
+  if (decision === undefined) return [];
+  const isOptional = toUndo.length > 0 && toUndo.every((each) => mayStay(scope, each));
+  if (decision.refusal && isOptional) return [{}];
+  return workload && decision.changed
+    ? [decision, ...decidePrunedConfigMaps(scope, workload, decision.changed)]
+    : [decision];
+};
+
+/**
+ * Whether a change of settings or of an autoscaler is left out: it only updates a tool's records, or a controller has
+ * made it in response to the deploy, and will respond to the undo too.
+ */
+const isIncidental = (scope: Scope, change: ObservedChange): boolean => {
+  if (!['Settings', 'Autoscaler'].includes(change.kind)) return false;
+  const isRecord = (path: string): boolean =>
+    path.startsWith('metadata.') && isFixed(change.object.kind, path);
+  const paths = pathsOf([change]);
+  return (
+    (paths.length > 0 && paths.every(isRecord)) ||
+    (!scope.isDeployed(change) && !scope.isSuspect(change))
+  );
 };
 
 /** Returns one decision for each changed object of the scope, and for each ConfigMap that may have been pruned. */
 export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
-  const byObject = Map.groupBy(scope.changes, ({ object }) => keyOf(object));
+  const byObject = Map.groupBy(
+    scope.changes.filter((each) => !isIncidental(scope, each)),
+    ({ object }) => keyOf(object),
+  );
   const decisions = [...byObject.values()].flatMap((changes) => decideObject(scope, changes));
   // A possibly pruned ConfigMap can get several decisions. One from a logged change wins; otherwise the first does.
   const isDuplicate = ({ changed }: RevertDecision, index: number): boolean =>

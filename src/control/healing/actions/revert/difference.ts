@@ -8,26 +8,31 @@ import { isDeepStrictEqual } from 'node:util';
 import { diffLines, structuredPatch } from 'diff';
 import { stringify } from 'yaml';
 import type { FieldDifference, ObjectDifference } from '../../../../base/domain/actions/revert.ts';
+import { isRoute } from '../../../../base/domain/cluster/restorable-kinds.ts';
 import { hasCredential, redact } from '../../../../base/domain/text/redact.ts';
 import { shellQuoted } from '../../../../base/domain/text/shell-quote.ts';
-import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 import { placeOf } from './adapters.ts';
-import { isDeleted, type ObjectEdit, patchOf, type Side } from './edits.ts';
+import { isDeleted, isLastApplied, type ObjectEdit, patchOf, type Side } from './edits.ts';
 import { checksumAt, entriesOf } from './fields.ts';
 
 /** The most differing lines for which a diff is computed. Its cost grows with the square of their number. */
 const MAX_CHANGED_LINES = 400;
 
 /**
- * Renders one side of an edit as YAML, without metadata. For a deleted object, the healthy side is its whole manifest.
+ * Renders one side of an edit as YAML. For a deleted object, the healthy side is its whole manifest, without metadata
+ * except for the annotations of a route.
  */
 const textOf = (edit: ObjectEdit, side: Side): string => {
-  const { metadata: _, ...content } = Object(edit.manifest);
+  const { metadata, ...rest } = Object(edit.manifest);
+  const { [LAST_APPLIED]: _, ...annotations } = textsAt(metadata, 'annotations');
+  const content = isRoute(edit.object.kind) ? { ...rest, metadata: { annotations } } : rest;
   const value =
     isDeleted(edit) && side === 'healthy'
       ? content
       : patchOf(
-          edit.fields.filter((each) => each[side] !== undefined && each.path[0] !== 'metadata'),
+          edit.fields.filter((each) => each[side] !== undefined && !isLastApplied(each)),
           side,
         );
   return Object.keys(value).length === 0
@@ -79,6 +84,8 @@ const isConfidential = (path: string, text: string): boolean => {
   const name = path.replace(/\](\.value)?$/, '').replace(/^data\.|^.*[[/]/, '');
   return (
     text.length > MAX_VALUE.length ||
+    // A route can match or set a header with a token.
+    /^spec\.rules.*\.(filters|headers|queryParams)\b/.test(path) ||
     /^[ -]*(?:value|args|command):/m.test(text) ||
     hasCredential(text) ||
     // A checksum is no credential, although its name may look like one, as `checksum/secret` does.

@@ -15,7 +15,7 @@ import {
 } from '../../../../kubernetes/objects/field-managers.ts';
 import { at, listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
-import { ADAPTERS } from './adapters.ts';
+import { isFixed, PARTS } from './adapters.ts';
 
 const POD_ANNOTATIONS = ['spec', 'template', 'metadata', 'annotations'];
 
@@ -164,26 +164,40 @@ const wantedManifest = (
   return withValues(manifest, overrides, 'healthy');
 };
 
-/** Lists the differing fields in the parts that a revert may write, without those that are to stay. */
+/** Where a change may name fields outside of its `PARTS`. */
+const SETTINGS = [['spec'], ['metadata', 'labels'], ['metadata', 'annotations']];
+
+const isWithin = (path: string, parent: string): boolean => `${path}.`.startsWith(`${parent}.`);
+
+/** Lists the differing fields that the undone changes cover, without those that are to stay. */
 const fieldsToRestore = (changed: ChangedObject, live: unknown, manifest: unknown): Field[] => {
-  const { kinds, checksums, keptPaths } = changed;
+  const { object, kinds, checksums, keptPaths, namedPaths = [] } = changed;
   const wanted = wantedManifest(changed, manifest);
-  const parts = kinds.flatMap((kind) =>
-    kind === 'Template' && checksums ? [POD_ANNOTATIONS] : (ADAPTERS[kind]?.parts ?? []),
-  );
-  const fields = parts.flatMap((path) => {
+  const differingIn = (path: readonly string[]): Field[] => {
     const livePart = at(live, ...path);
     const wantedPart = at(wanted, ...path);
     // A missing map counts as empty, so that the keys of the other side are listed one by one.
     const absent = isRecord(livePart) || isRecord(wantedPart) ? {} : undefined;
     return differing(path, livePart ?? absent, wantedPart ?? absent);
+  };
+  const parts = kinds.flatMap((kind) =>
+    kind === 'Template' && checksums ? [POD_ANNOTATIONS] : (PARTS[kind] ?? []),
+  );
+  // A controller may have added labels and annotations since the healthy version, so only the named ones go back.
+  const settings = SETTINGS.flatMap(differingIn).filter((field) => {
+    const path = field.path.join('.');
+    return (
+      namedPaths.some((named) => isWithin(path, named) || isWithin(named, path)) &&
+      !['spec.template', 'spec.replicas', ...parts.map((each) => each.join('.'))].some((part) =>
+        isWithin(path, part),
+      )
+    );
   });
-  return fields.filter((field) => {
+  return [...parts.flatMap(differingIn), ...settings].filter((field) => {
     const path = field.path.join('.');
     // If `checksums` is set, these annotations are all that is restored of the template.
-    return checksums && isTemplateField(field)
-      ? checksums.includes(path)
-      : !keptPaths.includes(path);
+    if (checksums && isTemplateField(field)) return checksums.includes(path);
+    return !keptPaths.includes(path) && !isFixed(object.kind, path);
   });
 };
 
@@ -216,6 +230,10 @@ export const editOf = (changed: ChangedObject, live: unknown): ObjectEdit => {
     fields: [...fields, ...lastApplied(live, manifest, fields)],
   };
 };
+
+/** Whether a field is kubectl's copy of the last manifest, which has no effect by itself. */
+export const isLastApplied = ({ path }: Field): boolean =>
+  path[0] === 'metadata' && path[2] === LAST_APPLIED;
 
 export const isTemplateField = ({ path }: Field): boolean =>
   path[0] === 'spec' && path[1] === 'template';

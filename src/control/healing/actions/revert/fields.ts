@@ -46,8 +46,12 @@ const childrenOf = (path: string, value: unknown): readonly Entry[] => {
     }));
   if (!Array.isArray(value)) return [];
   const names = new Set(value.map((each) => textAt(each, 'name')));
-  if (names.has('') || names.size < value.length) return [];
-  return value.map((each) => ({ path: `${path}[${textAt(each, 'name')}]`, value: each }));
+  if (!names.has('') && names.size === value.length)
+    return value.map((each) => ({ path: `${path}[${textAt(each, 'name')}]`, value: each }));
+  // The rules of a route have no names, and are told apart by their position.
+  return path.startsWith('spec.rules')
+    ? value.map((each, index) => ({ path: `${path}[${index}]`, value: each }))
+    : [];
 };
 
 const childrenByPath = (path: string, value: unknown): ReadonlyMap<string, unknown> =>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Remembers the versions of a workload, its Services and its ConfigMaps with which the workload was healthy. A revert
+ * Remembers the versions of a workload and of the objects that it uses with which it was healthy. A revert
  * returns to these versions.
  *
  * The change log has no values, so once a version has been healthy for `revert.healthyFor`, it is read from the API
@@ -11,6 +11,7 @@ import { actionOf, type HealingPolicy } from '../../../../api/healing-policy.ts'
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { HealthyVersion } from '../../../../base/domain/actions/revert.ts';
 import { selectorMatches } from '../../../../base/domain/cluster/label-selector.ts';
+import { HPA, isRestorable } from '../../../../base/domain/cluster/restorable-kinds.ts';
 import type { ObjectName, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -30,7 +31,7 @@ import { textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { inTurn } from '../../detect/config-map-poll.ts';
 import type { EvidenceStore } from '../../detect/evidence-store.ts';
-import { isRevertibleWorkload, manifestOf, placeOf } from './adapters.ts';
+import { isHeld, manifestOf, placeOf } from './adapters.ts';
 import { HEALTHY_FOR, revertParams } from './params.ts';
 
 /**
@@ -49,11 +50,16 @@ const MAX_VERSIONS = 3;
 const SERVED_MS = 45_000;
 /** An object that no workload has used for this long is forgotten. */
 const UNUSED_MS = 86_400_000;
+/** The permission to write an object is checked for this long after it has changed. */
+const CHANGED_MS = 3_600_000;
 const RETRY_MS = { denied: 600_000, failed: 30_000 } as const;
 /** A margin on timestamps: Kubernetes records whole seconds, and the change log sees a write a moment later. */
 const TIMESTAMP_MS = 2_000;
 
-type Ports = Pick<ControllerPorts, 'state' | 'cluster' | 'clock' | 'log'>;
+type Ports = Pick<ControllerPorts, 'state' | 'cluster' | 'clock' | 'log'> & {
+  /** Without it, only a denied read shows that a permission is missing. */
+  readonly permissions?: { isDenied(call: object): Promise<boolean> };
+};
 
 export interface KnownVersions {
   readonly object: ObjectName;
@@ -74,6 +80,9 @@ interface Followed extends ObjectName {
   present?: { snapshot: string; isLoaded: boolean; sinceMs: UnixMs; dueMs: UnixMs } | undefined;
   /** For each recent version that stayed healthy for `SERVED_MS`: that period. */
   served?: readonly { readonly fromMs: UnixMs; readonly toMs: UnixMs }[];
+  /** Whether the last read was denied, and whether a write would be. */
+  isReadDenied?: boolean;
+  isWriteDenied?: boolean;
   /** When a workload last used the object. */
   usedMs: UnixMs;
 }
@@ -179,6 +188,11 @@ export class HealthyVersions {
     return served.some(({ fromMs, toMs }) => fromMs >= atMs && toMs <= untilMs);
   }
 
+  isDenied(object: ObjectName): boolean {
+    const tracked = this.#followed.get(object.namespace)?.get(keyOf(object));
+    return tracked?.isReadDenied === true || tracked?.isWriteDenied === true;
+  }
+
   /** When a healthy version of an object was last read; 0: never. */
   lastReadMs(object: ObjectName): UnixMs {
     return this.#followed.get(object.namespace)?.get(keyOf(object))?.read?.atMs ?? 0;
@@ -250,29 +264,39 @@ export class HealthyVersions {
     );
     // No other sweep starts until these reads have ended.
     this.#sweepAtMs = Infinity;
-    void this.#readAll(inTurn(due).slice(0, SWEEP.reads)).finally(() => {
+    const reads = this.#readAll(inTurn(due).slice(0, SWEEP.reads));
+    void Promise.all([reads, this.#checkPermissions()]).finally(() => {
       this.#sweepAtMs = clock.monoMs() + pauseMs;
     });
   }
 
-  /** Lists the objects that each target uses: the workload itself, its ConfigMaps and its Services. */
+  /** Lists the objects that each target uses: the workload itself, its ConfigMaps, Services, routes and autoscaler. */
   #usesOf({ policy, targets }: WatchedPolicy): readonly Use[] {
     const { state } = this.#ports;
     const { namespace, uid } = policy.metadata;
     const { healthyFor = HEALTHY_FOR } = revertParams.parse(revertStepOf(policy)?.params);
     const firing = new Set(this.#evidence.firing(uid).map(subjectKey));
     const services = state.services().filter((each) => each.namespace === namespace);
+    const autoscalers = state.changes.autoscalers(namespace);
     return healableIn(targets).flatMap((workload) => {
       const { ref } = workload;
       const pods = state.podsOf(ref.uid);
-      const labels = pods[0]?.facts.labels ?? {};
+      const ownServices = services
+        .filter(({ selector }) =>
+          pods.some(({ facts }) => selectorMatches({ matchLabels: selector }, facts.labels)),
+        )
+        .map(({ name }) => name);
+      const routes = state.routes
+        .in(namespace)
+        .filter(({ backends }) => backends.some(({ service }) => ownServices.includes(service)));
       const changes = state.changes.of(ref, 0).filter(({ kind }) => kind === 'ConfigMap');
       return [
-        ...(isRevertibleWorkload(ref.kind) ? [ref] : []),
+        ...[ref, ...routes].filter(({ kind }) => isRestorable(kind)),
         ...configMapsOf(pods).map((name) => ({ kind: 'ConfigMap', name })),
-        ...services
-          .filter(({ selector }) => selectorMatches({ matchLabels: selector }, labels))
-          .map(({ name }) => ({ kind: 'Service', name })),
+        ...ownServices.map((name) => ({ kind: 'Service', name })),
+        ...autoscalers.flatMap(({ name, workload }) =>
+          workload === keyOf(ref) ? { kind: HPA, name } : [],
+        ),
       ].map(({ kind, name }) => {
         const lastEdit = changes.findLast(
           ({ object }) => object.kind === kind && object.name === name,
@@ -397,6 +421,23 @@ export class HealthyVersions {
     if ((tracked.present?.sinceMs ?? Infinity) < changedMs) tracked.present = undefined;
   }
 
+  /** Finds out whether the changed objects may be written, so that a plan can turn to another way back if not. */
+  async #checkPermissions(): Promise<void> {
+    const { state, clock, permissions } = this.#ports;
+    if (permissions === undefined) return;
+    for (const [namespace, followed] of this.#followed)
+      for (const { object } of state.changes.in(namespace, clock.wallMs() - CHANGED_MS)) {
+        const tracked = followed.get(keyOf(object));
+        if (tracked === undefined) continue;
+        // The chart grants whole kinds, and the answers are cached, so this sends few requests.
+        const { group, resource } = placeOf(object);
+        const call = { verb: 'patch', group, resource, namespace };
+        tracked.isWriteDenied =
+          (await permissions.isDenied(call)) &&
+          (await permissions.isDenied({ ...call, name: object.name }));
+      }
+  }
+
   /** Reads the objects one by one, and keeps each as a healthy version if it is still the version that was observed. */
   async #readAll(due: readonly Followed[]): Promise<void> {
     const { cluster, clock } = this.#ports;
@@ -405,15 +446,17 @@ export class HealthyVersions {
       if (present === undefined) continue;
       const place = placeOf(tracked);
       const reply = await cluster.send({ ...place, verb: 'get' });
-      const isDenied = reply.kind === 'refused' && reply.status === 403;
+      tracked.isReadDenied = reply.kind === 'refused' && reply.status === 403;
       // Schedule a retry, which is cancelled below if the version is kept.
-      present.dueMs = clock.wallMs() + (isDenied ? RETRY_MS.denied : RETRY_MS.failed);
+      present.dueMs = clock.wallMs() + (tracked.isReadDenied ? RETRY_MS.denied : RETRY_MS.failed);
       if (reply.kind !== 'ok') continue;
       const hasJustChanged =
         tracked.present !== present ||
         snapshotOf(place.resource, Object(reply.body)) !== present.snapshot;
       if (hasJustChanged) continue;
       present.dueMs = Infinity;
+      // The minimum that a ReplicaHold has raised must not outlast the hold.
+      if (isHeld(reply.body)) continue;
       tracked.read = { atMs: clock.wallMs(), uid: textAt(reply.body, 'metadata', 'uid') };
       const manifest = JSON.stringify(manifestOf(tracked.kind, reply.body));
       this.#keep(tracked, { manifest, sinceMs: present.sinceMs, isLoaded: present.isLoaded });

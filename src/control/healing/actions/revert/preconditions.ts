@@ -25,7 +25,7 @@ import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts
 import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
-import { autoscalerOf } from './adapters.ts';
+import { autoscalerOf, isHeld } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { hasValues, isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
@@ -118,7 +118,9 @@ const autoscalerObjection = (facts: RevertInput): string | null => {
 /** Refuses if an object has been edited again, or if the recorded plan no longer matches what is needed. */
 const changedSince = (facts: RevertInput): string | null => {
   const { revert, record } = facts;
-  const stale = editsOf(facts).find((edit) => !hasValues(edit, 'changed', liveOf(facts, edit)));
+  const stale = editsOf(facts).find(
+    (edit) => !hasValues(edit, 'changed', liveOf(facts, edit)) || isHeld(liveOf(facts, edit)),
+  );
   if (stale !== undefined)
     return `${stale.object.kind} ${stale.object.name} was changed again, so it is left as it is`;
   // Before the HealingAction exists, there is no plan to compare with.

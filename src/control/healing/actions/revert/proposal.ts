@@ -13,6 +13,7 @@ import {
   type RevertProposal,
 } from '../../../../base/domain/actions/revert.ts';
 import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
+import { isRestorable } from '../../../../base/domain/cluster/restorable-kinds.ts';
 import {
   changeClause,
   changeText,
@@ -38,7 +39,6 @@ import {
 } from '../../diagnose/changes/dependents.ts';
 import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
-import { ADAPTERS } from './adapters.ts';
 import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
 import {
   changesWorkload,
@@ -334,7 +334,7 @@ export const proposalFor = (
   rows: readonly IncidentChange[],
   nowMs: UnixMs,
 ): RevertProposal | undefined => {
-  if (ADAPTERS[scope.suspect.change.kind] === undefined) return undefined;
+  if (!isRestorable(scope.suspect.change.object.kind)) return undefined;
   const decisions = decisionsIn(scope);
   const causes = scope.changes.filter((each) => changesBehaviour(scope, each));
   if (causes.length === 0 || decisions.some(({ isOutdated }) => isOutdated)) return undefined;

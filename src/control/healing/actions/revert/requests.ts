@@ -11,17 +11,16 @@
 
 import type { WrittenObject } from '../../../../api/revert.ts';
 import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
-import { WORKLOAD_KINDS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isHealable, WORKLOAD_KINDS } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 import { eviction } from '../../../change/eviction.ts';
 import { type Action, type Intent, NEW_OBJECT, type ProbeResult } from '../../execute/action.ts';
 import { handBackRequest, probeHandBack } from '../../execute/shared/rollout/hand-back.ts';
 import { evictedBy, probeEviction } from '../../execute/shared/writes.ts';
-import { isRevertibleWorkload, placeOf } from './adapters.ts';
+import { placeOf } from './adapters.ts';
 import {
   hasValues,
   isDeleted,
@@ -115,10 +114,10 @@ export const writtenObjects = (facts: RevertInput): WrittenObject[] => {
 };
 
 /** Adds to a `handBack` intent the field managers that get the fields back. An empty path is the whole object. */
-const withOwners = (intent: Intent, { object, owners: managers }: ObjectEdit): Intent => {
-  const paths = isRevertibleWorkload(object.kind)
-    ? [['spec'], ['metadata', 'annotations', LAST_APPLIED]]
-    : [[]];
+const withOwners = (intent: Intent, { object, fields, owners: managers }: ObjectEdit): Intent => {
+  // Homeostat may have set marks of its own on a workload, which stay with it.
+  const marks = fields.map(({ path }) => path).filter(([part]) => part === 'metadata');
+  const paths = isHealable(object.kind) ? [['spec'], ...marks] : [[]];
   return { ...intent, body: JSON.stringify(paths.map((path) => ({ path, managers }))) };
 };
 

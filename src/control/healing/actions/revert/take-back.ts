@@ -91,6 +91,7 @@ const DEPLOYED_PARTS = [
   ['f:spec', 'f:template'],
   ['f:spec', 'f:ports'],
   ['f:spec', 'f:selector'],
+  ['f:spec', 'f:rules'],
 ];
 
 /**

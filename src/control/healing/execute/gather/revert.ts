@@ -8,7 +8,7 @@ import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
-import { autoscalerOf, placeOf } from '../../actions/revert/adapters.ts';
+import { autoscalerOf, isHeld, placeOf } from '../../actions/revert/adapters.ts';
 import {
   editOf,
   isDeleted,
@@ -39,7 +39,7 @@ const isAutoscaled = (
   autoscalers: readonly unknown[],
 ): boolean => replicas !== undefined && autoscalerOf(object, autoscalers) !== undefined;
 
-/** Returns the edit that restores an object, if it needs one. Replicas that an autoscaler sets are left alone. */
+/** Returns the edit that restores an object, if it needs one. Replicas that an autoscaler sets, and a held autoscaler, are left alone. */
 const editsFor = (
   changed: ChangedObject,
   live: unknown,
@@ -47,6 +47,7 @@ const editsFor = (
 ): readonly ObjectEdit[] => {
   // The ConfigMap was listed only in case it had been pruned. It still exists, so there is nothing to restore.
   if (changed.mayBePruned && live !== null) return [];
+  if (isHeld(live)) return [];
   const kinds = changed.kinds.filter(
     (kind) => kind !== 'Replicas' || !isAutoscaled(changed, autoscalers),
   );
@@ -76,6 +77,12 @@ const reversalOf = async (
         .map(({ object }) => ({
           reason: 'PartialUndo' as const,
           text: `the replicas of ${object.name} are left to its autoscaler`,
+        })),
+      ...objects
+        .filter((_, index) => isHeld(live[index]))
+        .map(({ object }) => ({
+          reason: 'PartialUndo' as const,
+          text: `${object.kind} ${object.name} stays as it is, because a ReplicaHold has raised its minimum`,
         })),
     ],
     edits: objects.flatMap((changed, index) => editsFor(changed, live[index], allAutoscalers)),

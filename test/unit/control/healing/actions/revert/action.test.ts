@@ -6,9 +6,8 @@ import {
   refusalCause,
   withoutQuotedValues,
 } from '../../../../../../src/base/domain/cluster/refusal-cause.ts';
-import type { ObservedChange } from '../../../../../../src/base/domain/diagnosis/change.ts';
 import {
-  ADAPTERS,
+  isCreatedAgain,
   manifestOf,
 } from '../../../../../../src/control/healing/actions/revert/adapters.ts';
 import {
@@ -84,8 +83,7 @@ it.each([
   [{ type: 'NodePort' }, false],
   [{ type: 'LoadBalancer' }, false],
 ])('creates the deleted Service %j again: %s', (spec, accepts) => {
-  const change = { operation: 'Deleted' } as ObservedChange;
-  expect(ADAPTERS.Service?.accepts(change, { spec })).toBe(accepts);
+  expect(isCreatedAgain('Service', { spec })).toBe(accepts);
 });
 
 it('keeps the address of a Service whose manifest has it', () => {
@@ -104,10 +102,33 @@ it('tells kubectl of a port that it restores, and not of the fields that it leav
   };
   const live = applied(90, { sessionAffinity: 'ClientIP' });
   const healthy = { manifest: JSON.stringify(applied(80)) };
-  const { fields } = editOf({ kinds: ['Service'], keptPaths: [], healthy } as never, live);
+  const { fields } = editOf(
+    { object: { kind: 'Service' }, kinds: ['Service'], keptPaths: [], healthy } as never,
+    live,
+  );
   expect(merged(live, patchOf(fields, 'healthy'))).toEqual(
     applied(80, { sessionAffinity: 'ClientIP' }),
   );
+});
+
+it('restores the named settings, but no immutable field, record or unnamed annotation', () => {
+  const version = (at: number, annotations: object) => ({
+    metadata: { annotations: { ...annotations, 'deployment.kubernetes.io/revision': `${at}` } },
+    spec: { replicas: at, minReadySeconds: at, selector: { at }, strategy: { type: `${at}` } },
+  });
+  const changed = {
+    object: { kind: 'Deployment' },
+    kinds: ['Settings'],
+    keptPaths: [],
+    namedPaths: ['spec', 'metadata.annotations.a.test/b', 'metadata.annotations.deployment'],
+    healthy: { manifest: JSON.stringify(version(1, {})) },
+  };
+  const { fields } = editOf(changed as never, version(2, { 'a.test/b': 'x', controller: 'y' }));
+  expect(fields.map(({ path }) => path.join(' '))).toEqual([
+    'spec minReadySeconds',
+    'spec strategy type',
+    'metadata annotations a.test/b',
+  ]);
 });
 
 it('keeps a Service headless, and lets any other get a new address', () => {
