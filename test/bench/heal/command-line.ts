@@ -46,6 +46,12 @@ export const flags = benchFlags({
     about:
       'drawn, backends: installs the values that `setup` writes, with its waivers, and trusts the telemetry',
   },
+  'no-reflex': {
+    type: 'boolean',
+    default: false,
+    about:
+      'drawn, backends: does not play the faults again for the reflex, which saves ten minutes',
+  },
   'no-traces': { type: 'boolean', default: false, about: 'the applications send no telemetry' },
   checkout: { type: 'string', about: 'runs the operator, chart and plugin of this folder' },
   set: { type: 'string', multiple: true, about: 'a further chart value, as KEY=VALUE' },

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A real node with the operator, the chart and the plugin of a checkout.
 import { readdir, readFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { packOciArchive } from '../../../tools/image/oci-archive.ts';
 import { mustHelm, NAMESPACE } from '../../chart/helm.ts';
@@ -9,6 +9,7 @@ import { readConnection } from '../../rig/control-plane/kubeconfig.ts';
 import { weighNodeGroup } from '../../rig/real-node/cgroups.ts';
 import type { RealNodeCluster } from '../../rig/real-node/real-node-cluster.ts';
 import { startRealNode } from '../../rig/real-node/start-real-node.ts';
+import { ensureBinaries } from '../../rig/toolchain/ensure-binaries.ts';
 import { runCommand } from '../../rig/toolchain/run-command.ts';
 import { mirror } from './mirror.ts';
 import type { SeenAction, SeenIncident } from './observation.ts';
@@ -68,10 +69,13 @@ const newestVersion = async (chart: string): Promise<number> =>
     ),
   );
 
-const runPlugin = (cluster: RealNodeCluster, args: readonly string[]) =>
-  runCommand(process.execPath, [join(cluster.dir, 'kubectl-homeostat'), ...args], {
-    env: { KUBECONFIG: cluster.kubeconfigPath },
+/** An approver has Helm, with which the plugin undoes a release. */
+const runPlugin = async (cluster: RealNodeCluster, args: readonly string[]) => {
+  const { helm } = await ensureBinaries(['helm']);
+  return runCommand(process.execPath, [join(cluster.dir, 'kubectl-homeostat'), ...args], {
+    env: { KUBECONFIG: cluster.kubeconfigPath, PATH: dirname(helm), HOME: cluster.dir },
   });
+};
 
 /** Turns on whatever the chart of that checkout has, so that releases without `setup` can be compared. */
 const allFeatures = async (chart: string, { version }: StageOptions): Promise<string[]> => {

@@ -10,6 +10,7 @@ import { PLAIN, type Shape } from './draw.ts';
 import type { Rendered } from './mutation.ts';
 
 export const VOLUME_MIB = 64;
+const TRAEFIK = 'traefik.ingress.kubernetes.io';
 export const hostOf = (namespace: string, name: string): string => `${name}.${namespace}.test`;
 
 /** Runs `helm create` in the folder, and adds the values that its templates lack. */
@@ -26,6 +27,11 @@ export const createChart = async (folder: string): Promise<void> => {
       .replace(/serviceAccountName: .*/, insert('pod', 6))
       .replace(/imagePullPolicy: .*/, insert('container', 10))
       .replaceAll(/\.Values\.(\w+Probe)/g, '.Values.probes.$1'),
+  );
+  const service = join(folder, 'app/templates/service.yaml');
+  await writeFile(
+    service,
+    (await readFile(service, 'utf8')).replace(/^metadata:$/m, insert('serviceMetadata', 2)),
   );
   await writeFile(
     join(folder, 'app/templates/extra.yaml'),
@@ -103,6 +109,7 @@ const valuesOf = (component: Component, shape: Shape, namespace: string) => {
     replicaCount: shape.replicas,
     image: { repository, tag, pullPolicy: 'Never' },
     service: { port: component.port },
+    serviceMetadata: { annotations: { [`${TRAEFIK}/service.serversscheme`]: 'http' } },
     podAnnotations: metricsPort ? { 'prometheus.io/port': `${metricsPort}` } : {},
     // A hundred pods must fit on two cores, so requests are tiny, and the HPA's target is a multiple of them.
     resources: { requests: { cpu: '5m', memory: '6Mi' }, limits: { memory: component.memory } },
@@ -152,6 +159,7 @@ export const render = async (
   const ingress = {
     enabled: true,
     className: 'traefik',
+    annotations: { [`${TRAEFIK}/router.entrypoints`]: 'web' },
     hosts: [{ host: hostOf(namespace, name), paths: [{ path: '/', pathType: 'Prefix' }] }],
   };
   const dependencies = components.map((each) => ({ name: 'app', version: '*', alias: each.name }));

@@ -8,7 +8,7 @@ import { flags, log, refuse, runSettings } from '../command-line.ts';
 import { drawCase, telemetryOf } from './draw.ts';
 import { drawnImages } from './images.ts';
 import { SHARED_NAMESPACES } from './platform.ts';
-import type { Recording } from './recording.ts';
+import type { AnyCase, Recording } from './recording.ts';
 import { eventText, flawsOf, report } from './report.ts';
 import { runDrawn } from './run.ts';
 import { scoreRun } from './score.ts';
@@ -60,6 +60,41 @@ const positions = (): number[] => {
   return Array.from({ length }, (_, index) => index + 1);
 };
 
+const emptyRecording = (setup: Recording['setup']): Recording => ({
+  setup,
+  cases: [],
+  incidents: [],
+  actions: [],
+  messages: [],
+  shared: SHARED_NAMESPACES,
+  steadyFailedMs: [],
+});
+
+/** Plays the faults of a run again on a node without the operator, to try the reflex and the owner's own cure. */
+const playUntouched = async (recording: Recording, cases: readonly AnyCase[]) => {
+  const faults = scoreRun(recording).cases.filter(({ isFault }) => isFault);
+  const again = cases.filter(({ namespace }) =>
+    faults.some(({ played }) => played.drawn.namespace === namespace),
+  );
+  const untouched = emptyRecording({ ...recording.setup, commit: undefined });
+  if (again.length === 0) return untouched.cases;
+  log(`playing ${again.length} faults again without the operator, for the reflex`);
+  await runDrawn(again, untouched, {
+    checkout: undefined,
+    images,
+    scrapeInterval,
+    maxRunning,
+    values: [],
+    timing: TIMINGS.check,
+    log,
+    onResult: ({ drawn, error, reflex }) =>
+      log(
+        `case ${drawn.id}: ${error ?? `the reflex ${reflex?.works ? 'cures it' : 'does not cure it'}`}`,
+      ),
+  });
+  return untouched.cases;
+};
+
 const measure = async (): Promise<Recording> => {
   const seed = whole('seed', flags.seed, 0, 2 ** 32 - 1);
   const cases = positions().map((position) => draw(seed, position));
@@ -83,15 +118,7 @@ const measure = async (): Promise<Recording> => {
       warmUp < usual.warmUp,
     timing,
   };
-  const recording: Recording = {
-    setup,
-    cases: [],
-    incidents: [],
-    actions: [],
-    messages: [],
-    shared: SHARED_NAMESPACES,
-    steadyFailedMs: [],
-  };
+  const recording = emptyRecording(setup);
   const save = (): void => {
     setup['minutes'] = Math.round(performance.now() / 60_000);
     if (flags.json) writeFileSync(flags.json, JSON.stringify(recording));
@@ -114,6 +141,8 @@ const measure = async (): Promise<Recording> => {
       );
     },
   }).finally(save);
+  if (!isCheck && !flags['no-reflex']) recording.untouched = await playUntouched(recording, cases);
+  save();
   return recording;
 };
 

@@ -19,7 +19,9 @@ type Variant = readonly [How, unknown];
  * the like, so an even draw would give few faults.
  */
 const FIELDS = [
-  ['object', /^(Service|Ingress|ConfigMap)$/, 2],
+  ['object', /^\w+$/, 2],
+  ['annotation', /^\w+\.metadata\.annotations/, 1.5],
+  ['autoscaler or budget', /^(HorizontalPodAutoscaler|PodDisruptionBudget)\.spec/, 1],
   ['image', /\.image$/, 6],
   ['route', /^Ingress\.spec.*(host|path|name|Name|number)$/, 2],
   ['service', /^Service\.spec\.(selector|.*[pP]ort$)/, 3],
@@ -44,7 +46,7 @@ export interface Mutation {
 
 /** An object's identity, a claim's data, and what would make the node look for a registry. */
 const KEPT =
-  /^\w+\.(apiVersion|kind|metadata|metadata\.name)$|^(Deployment|StatefulSet)$|^PersistentVolumeClaim|imagePullPolicy$/;
+  /^\w+\.(apiVersion|kind|metadata|metadata\.name)$|^PersistentVolumeClaim$|imagePullPolicy$/;
 /** A rule without a host would take the requests of other cases. */
 const NEVER_REMOVED = /^Ingress.*\.host$/;
 const ADDRESS = /\d+\.\d+\.\d+\.\d+/;

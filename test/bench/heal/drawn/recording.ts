@@ -29,6 +29,8 @@ export interface Played extends Health, Readonly<Details> {
   readonly replay?: Played | undefined;
   /** It recovered, but not after its pods were replaced. */
   readonly hasRelapsed?: boolean;
+  /** Only in a run without the operator: whether the reflex cured the fault. */
+  readonly reflex?: { readonly works: boolean; readonly error?: string } | undefined;
   readonly cure?: { readonly works: boolean; readonly error?: string } | undefined;
 }
 
@@ -71,6 +73,8 @@ export interface Recording {
     [detail: string]: unknown;
   };
   readonly cases: Played[];
+  /** The faults, played again without the operator. Undefined: they were not. */
+  untouched?: readonly Played[];
   /** Each version that differs from the one before in more than its numbers. */
   readonly incidents: RecordedIncident[];
   readonly actions: RecordedAction[];

@@ -41,6 +41,8 @@ export class Release {
   objects: readonly Rendered[] = [];
   /** Set once the login was rotated, so that a deploy does not bring the old one back. */
   password: string | undefined;
+  /** It was deployed again after its installation. */
+  isUpgraded = false;
   /** Only its owner's own edits justify --force-conflicts. A conflict that Homeostat leaves must fail the deploy. */
   #isEditedByHand = false;
   readonly #stage: Stage;
@@ -67,6 +69,7 @@ export class Release {
     await prepare?.();
     this.objects = objects;
     await this.deploy();
+    this.isUpgraded = false;
     await cluster.waitFor(
       `the pods of ${namespace}/${this.name} are Ready`,
       async () => this.isRolledOut() && this.replicas() >= shape.replicas,
@@ -84,6 +87,7 @@ export class Release {
       '--create-namespace',
       '--disable-openapi-validation',
     );
+    this.isUpgraded = true;
   }
 
   helm(verb: string, ...args: string[]): Promise<string> {

@@ -60,6 +60,19 @@ const harmTotals = (faults: readonly CaseScore[]) => {
   };
 };
 
+/** A case on which the reflex could not be tried counts for neither side. */
+const besideReflex = (faults: readonly CaseScore[]) => {
+  const tried = faults.filter(({ reflexCures }) => reflexCures !== undefined);
+  const both = (some: readonly CaseScore[]): string =>
+    some.length === 0
+      ? 'not measured'
+      : `${sum(some, isHealed)}; ${sum(some, (each) => each.reflexCures === true)}; of ${some.length}`;
+  return {
+    'Healed with at most one approval; cured by the reflex': both(tried),
+    'The same, of the faults of deploys': both(tried.filter(({ isDeploy }) => isDeploy)),
+  };
+};
+
 export const totals = (runs: readonly RunScore[]): Record<string, string | number> => {
   const all = runs.flatMap(({ cases }) => cases);
   const valid = validIn(runs);
@@ -76,8 +89,16 @@ export const totals = (runs: readonly RunScore[]): Record<string, string | numbe
     'Healed alone': share(faults, isHealedAlone),
     'Healed by one approval': share(faults, ({ healed }) => healed === 'one approval'),
     'Healed with at most one approval': share(faults, isHealed),
-    'The same, of faults that an undo, a restart or a limit cures': share(curable, isHealed),
+    "The same, of faults that the owner's rollback, a restart or a limit cures": share(
+      curable,
+      isHealed,
+    ),
+    'Faults of deploys: healed with at most one approval': share(
+      faults.filter(({ isDeploy }) => isDeploy),
+      isHealed,
+    ),
     'Their median seconds: of the healed; of all': medians(seconds),
+    ...besideReflex(faults),
     ...harmTotals(faults),
     'Requests that helped': rate(
       sum(valid, (each) => each.helpfulRequests),
@@ -160,6 +181,8 @@ const caseRow = (each: CaseScore) => ({
   Actions: each.actions.join('; '),
   'Asked because': each.reasons.map(({ names }) => names.join(', ') || UNNAMED).join('; '),
   Result: each.healed ? `${each.healed}, ${each.secondsToHeal} s` : each.lastReason,
+  Reflex:
+    each.isFault && each.reflexCures !== undefined ? ['no', 'cures'][Number(each.reflexCures)] : '',
 });
 
 const isUncured = (each: CaseScore): boolean =>

@@ -184,13 +184,17 @@ const scoreCase = (played: Played, recording: Recording) => {
     .map(({ fromMs }) => ({ from: (fromMs - eventMs) / 1_000 }))
     .filter(({ from }) => from <= end);
   const harm = harmedSeconds(played);
+  const untouched = recording.untouched?.find((each) => each.drawn.id === drawn.id);
   return {
     name: `${recording.setup.seed}/${drawn.id}`,
     played,
     invalid,
     isFault,
     kind: kindOf(played),
-    isCurable: cure !== 'person',
+    // Judged where Homeostat has not acted, since a harmful fix would otherwise make its own case incurable.
+    isCurable: cure === 'undo' ? untouched?.cure?.works !== false : cure !== 'person',
+    /** Undefined: it was not tried, or the case was invalid then. */
+    reflexCures: untouched?.reflex?.works,
     isIntended: isIntended(played),
     isDeploy: drawn.event === 'upgrade' || drawn.event === 'deploy',
     ...response(played, done, actions.filter(fits)),

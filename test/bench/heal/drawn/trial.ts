@@ -11,6 +11,7 @@ import { EVENTS, replacePods } from './events.ts';
 import { edited } from './mutation.ts';
 import { jitter } from './processes.ts';
 import { type AnyCase, actionsOf, isTroubledAt, type Played, type Recording } from './recording.ts';
+import { reflexSteps } from './reflex.ts';
 import { Release } from './release.ts';
 import { drawnSubject, type Subject } from './subject.ts';
 
@@ -87,9 +88,18 @@ export class Trial {
         )
       ).works;
     const needsCure = !played.error && !isOperation(this.drawn.event);
+    const hasOperator = this.#recording.setup.commit !== undefined;
+    const reflex = needsCure && !hasOperator ? await this.#tryReflex() : undefined;
     const cure = needsCure ? await this.#check(() => this.#subject.cure()) : undefined;
     await this.#remove();
-    return { ...played, hasRelapsed, cure, replay: await this.#replay };
+    return { ...played, hasRelapsed, reflex, cure, replay: await this.#replay };
+  }
+
+  async #tryReflex(): Promise<Played['reflex']> {
+    let result: Played['reflex'];
+    for (const step of reflexSteps(this.#subject.releases))
+      if (!result?.works) result = await this.#check(step);
+    return result;
   }
 
   async #play(warmUp: number, watch: number): Promise<Played> {

@@ -8,14 +8,13 @@ import type { Mutation } from './mutation.ts';
 import type { Played } from './recording.ts';
 
 const WORKLOADS = ['Deployment', 'StatefulSet'];
-/** As in the other suites. Homeostat writes no route and no Secret. */
-const UNDONE = [...WORKLOADS, 'ConfigMap', 'Service'];
 const OF_KIND: Readonly<Record<string, readonly string[]>> = {
   ConfigMap: ['Configuration', 'ConfigMissing'],
   Secret: ['Configuration', 'ConfigMissing'],
   Service: ['ServiceSelector', 'ServicePort', 'ServiceProtocol'],
   Ingress: ['RouteBackend'],
   ServiceAccount: ['ServiceAccountMissing'],
+  HorizontalPodAutoscaler: ['Scaling'],
 };
 const OF_FIELD: Partial<Record<Mutation['field'], readonly string[]>> = {
   image: ['ImageUnavailable'],
@@ -29,7 +28,7 @@ const OF_CALLS = ['Network', 'Database', 'Dns'];
 const ofMutation = ({ app, shape }: Drawn, { kind, name, field }: Mutation): Answers => {
   const all = workloadsOf(app);
   const at = kind === 'Secret' ? all : all.filter((each) => name.startsWith(each));
-  const cure = UNDONE.includes(kind) ? 'undo' : 'person';
+  const cure = 'undo';
   const changed = { kind, name };
   if (WORKLOADS.includes(kind))
     return [

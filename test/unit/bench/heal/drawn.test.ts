@@ -65,6 +65,7 @@ describe('the mutations', () => {
     { how: 'removed', to: 'timeout 4s;' },
     { how: 'swapped name', from: 'api-settings', to: 'api', field: 'reference' },
     { how: 'removed', kind: 'Ingress', path: [] },
+    { how: 'removed', kind: 'Deployment', path: [] },
   ])('include %j', (expected) => {
     expect(all).toContainEqual(expect.objectContaining(expected));
   });
@@ -281,7 +282,19 @@ describe('the score', () => {
       "an Ingress with its workload's name",
       { ...LASTING, mutation: { ...mutation, kind: 'Ingress' } },
       { incidents: [blamed('Code')] },
-      { cause: 'workload', isCurable: false },
+      { cause: 'workload', isCurable: true, reflexCures: undefined },
+    ],
+    [
+      "a deploy that its owner's rollback does not cure",
+      LASTING,
+      { untouched: [{ ...LASTING, reflex: { works: false }, cure: { works: false } }] },
+      { isCurable: false, reflexCures: false },
+    ],
+    [
+      "a deploy whose owner's rollback failed only after Homeostat had acted",
+      { ...LASTING, cure: { works: false } },
+      { untouched: [{ ...LASTING, reflex: { works: true }, cure: { works: true } }] },
+      { isCurable: true, reflexCures: true },
     ],
     [
       'a mention of the changed object',
