@@ -86,7 +86,7 @@ const tablesOf = (report: Report): readonly Table[] => {
 };
 
 const titleOf = ({ namespace, since, days }: Report): string =>
-  `Track record of ${namespace ?? 'all namespaces'}${since === null ? '' : ` since ${since}`} (kept for ${days} days)`;
+  `Track record of ${namespace ?? 'all namespaces'}${since === null ? '' : ` since ${since}`} (kept for ${days} days${namespace === null ? ', or until a namespace is deleted' : ''})`;
 
 const adviceTitle = ({ policy, namespace }: ModeAdvice): string =>
   `Steps of ${policy}${namespace === null ? '' : ` in ${namespace}`}`;

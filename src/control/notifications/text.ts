@@ -4,7 +4,7 @@ import { REQUEST_CAUSES } from '../../api/incident.ts';
 import type { StoredFinding } from '../../api/incident-concurrency.ts';
 import { certainOutcome } from '../../api/incident-outcome.ts';
 import { PLATFORM } from '../../base/domain/evidence/platform.ts';
-import { classText } from '../../base/domain/telemetry/quotation.ts';
+import { errorMeaning } from '../../base/domain/telemetry/logs/error-traits.ts';
 import { asClause } from '../../base/domain/text/format.ts';
 import { cutToBytes, escapeText } from '../../kubernetes/client/events/event-text.ts';
 import {
@@ -131,7 +131,7 @@ const loggedLines = ({ logged = [] }: Notification): readonly string[] => [
   ...new Set(
     logged.map(
       ({ workload, history, errorClass, line }) =>
-        `Log: ${workload} logs ${history === 'New' ? 'a new' : 'an'} error${errorClass ? ` (${classText(errorClass)})` : ''}${line ? `: ${JSON.stringify(line)}` : '.'}`,
+        `Log: ${workload} logs ${history === 'New' ? 'a new' : 'an'} error${errorMeaning(errorClass)}${line ? `: ${JSON.stringify(line)}` : '.'}`,
     ),
   ),
 ];

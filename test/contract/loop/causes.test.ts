@@ -83,7 +83,7 @@ describe('a cascade', () => {
                 shop/cart: ErrorRate
                 shop/web: ErrorRate
 
-      Checks    Cause by the check Release: the last release was compared with the previous one
+      Checks    How the cause was decided: the last release was compared with the previous one
 
       Checked   Did not read the logs of stock, cart, web: readPodLogs is not set, or --no-logs is given.
 

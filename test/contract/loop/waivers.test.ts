@@ -31,7 +31,7 @@ it('undoes an upgrade whose new pod crashes, says so, and asks when it is repeat
     },
   ]);
   for (const shown of [stage.incident, stage.messages.at(-1)])
-    expect(JSON.stringify(shown)).toContain('waives UndoesDeploy');
+    expect(JSON.stringify(shown)).toContain('waive: [UndoesDeploy]');
   await upgrade(stage, chart(BAD, 'Recreate')).asked();
   expect(stage.records.at(-1).spec.approvalCase.reasons).toContain('ChangeRepeated');
 });

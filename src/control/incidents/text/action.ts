@@ -50,7 +50,7 @@ export const waiverText = (action: HealingAction): string => {
   const { approvalCase, step, mode } = action.spec;
   return approvalCase?.waived && mode === 'Auto'
     ? sentences(
-        `the ${actionText(action)} needed no approval, because step ${step.name} waives ${approvalCase.waived.join(' and ')}`,
+        `the ${actionText(action)} needed no approval, because the policy lets its step ${step.name} run alone (\`waive: [${approvalCase.waived.join(', ')}]\`)`,
         takeBackText(action),
       )
     : '';

@@ -7,6 +7,7 @@ import {
   type RestartVerdict,
   restartCheckOf,
 } from '../../../base/domain/diagnosis/cause.ts';
+import { classText } from '../../../base/domain/telemetry/quotation.ts';
 
 export type EvidenceRow = IncidentDiagnosis['evidence'][number];
 type Suspect = Pick<NonNullable<IncidentDiagnosis['cause']>, 'name' | 'kind' | 'errorClass'>;
@@ -31,7 +32,7 @@ export const calibratedPercent = (diagnosis: IncidentDiagnosis): number | undefi
 };
 
 export const kindText = ({ kind, errorClass }: Suspect): string =>
-  isLeftOver(kind) ? (errorClass ?? 'reason not known') : kind;
+  isLeftOver(kind) ? classText(errorClass ?? 'reason not known') : kind;
 
 /** Names the fault of a suspect. @param percent from `calibratedPercent` */
 export const faultLabel = (suspect: Suspect, percent?: number): string =>
@@ -83,16 +84,15 @@ export const whyNoRestart = (restart: RestartVerdict | undefined): string | unde
   return `no restart is proposed${when}: ${restartCheckOf(restart.check)?.description ?? restart.check}`;
 };
 
-/** Names the checks that have decided. A stored Incident may have one that no longer exists. */
+/** Says what has decided. A stored Incident may name a check that no longer exists, and then only has its name. */
 export const checkLines = ({
   check,
   restart,
 }: Pick<IncidentDiagnosis, 'check' | 'restart'>): readonly string[] => {
-  const because = (text: string | undefined) => (text ? `: ${text}` : '');
   const ofCause = new Map(Object.entries(CAUSE_CHECKS)).get(check ?? '');
   return [
-    check && `Cause by the check ${check}${because(ofCause)}`,
+    check && `How the cause was decided: ${ofCause ?? check}`,
     restart &&
-      `A restart of all pods ${RESTART_VERDICTS[restart.verdict]}, by the check ${restart.check}${because(restartCheckOf(restart.check)?.description)}`,
+      `A restart of all pods ${RESTART_VERDICTS[restart.verdict]}: ${restartCheckOf(restart.check)?.description ?? restart.check}`,
   ].flatMap((each) => each || []);
 };

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Words `status.investigation`. A quote stays apart from its sentence, so that a reader who gets no logs can be given the rest. */
 import type { IncidentInvestigation } from '../../../api/incident-investigation.ts';
+import { errorMeaning } from '../../../base/domain/telemetry/logs/error-traits.ts';
 import { humanDuration } from '../../../base/domain/text/duration.ts';
 import { counted } from '../../../base/domain/text/format.ts';
 
@@ -18,11 +19,12 @@ const wording =
   (key: string): string =>
     (Object.hasOwn(words, key) && words[key]) || key;
 
-const historyText = wording({
-  New: 'a new error',
-  MoreFrequent: 'an error more often than before',
-  Unknown: 'an error that may not be new',
-});
+const historyText = (history: string, meaning: string): string =>
+  wording({
+    New: `a new error${meaning}`,
+    MoreFrequent: `an error${meaning} more often than before`,
+    Unknown: meaning ? `an error${meaning}, and may not be new` : 'an error that may not be new',
+  })(history);
 const resultText = wording({
   Status: 'got a response that reports a failure',
   Redirect: 'was redirected',
@@ -81,7 +83,7 @@ const ofError = ({
       ? `, in ${pods.join(', ')} but not in ${counted(cleanPods, 'other pod')}`
       : '';
   return {
-    text: `${named(workload)} logged ${historyText(history)}${errorClass ? ` (${errorClass})` : ''}${where}${continues ? '' : '; it did not continue'}.`,
+    text: `${named(workload)} logged ${historyText(history, errorMeaning(errorClass))}${where}${continues ? '' : '; it did not continue'}.`,
     quote: line,
   };
 };
@@ -113,7 +115,7 @@ const ofDependency = (row: Row<'dependencies'>, since: string): Observation => {
 };
 
 const ofWorker = ({ workload, state, errorClass, line }: Row<'workers'>): Observation => ({
-  text: `The worker ${named(workload)} ${workerText(state)}${errorClass ? ` (${errorClass})` : ''}.`,
+  text: `The worker ${named(workload)} ${workerText(state)}${errorClass ? `, with an error${errorMeaning(errorClass)}` : ''}.`,
   quote: line,
 });
 

@@ -199,9 +199,7 @@ const unmeasuredText = (facts: IncidentFacts, reading: Reading): string => {
     return `the rule ${spec.invariantRef.name} was first violated at ${since}`;
   const { classification = '' } = status.evidence?.[0] ?? {};
   const harm =
-    HARMS[classification] ??
-    HARMS[detectorOf(facts)] ??
-    'no trigger has measured failed or slow requests';
+    HARMS[classification] ?? HARMS[detectorOf(facts)] ?? 'no failed or slow requests were measured';
   return `${harm} (${status.state === 'Resolved' ? 'from' : 'since'} ${since})`;
 };
 

@@ -326,3 +326,9 @@ type Flag = Exclude<keyof ErrorTraits, 'origin' | 'description' | 'nextStep'>;
 /** Looks up a trait. Returns false for a missing or unknown class. */
 export const errorHas = (errorClass: string | undefined, flag: Flag): boolean =>
   ERROR_TRAITS[errorClass as ErrorClass]?.[flag] === true;
+
+/** Says what a logged error means, as a clause to append. Empty for a missing or unknown class. */
+export const errorMeaning = (errorClass: string | undefined): string => {
+  const description = ERROR_TRAITS[errorClass as ErrorClass]?.description;
+  return description === undefined ? '' : ` that reports ${description}`;
+};
