@@ -80,6 +80,7 @@ export const backendStage = async ({
   replicas = 3,
   strategy,
   kind,
+  notifier,
 }: Json = {}) => {
   const logs = new PodLogs();
   /** What a pod logs with each request; `undefined`: it works. */
@@ -121,7 +122,10 @@ export const backendStage = async ({
       adjust?.(web.spec.template.spec.containers[0]);
     },
     prepare: (own: RevertStage) => {
-      own.surroundings = readsLogs ? { readPodLog: logs.read } : {};
+      own.surroundings = {
+        ...(readsLogs && { readPodLog: logs.read }),
+        ...(notifier && { notifier }),
+      };
       own.telemetry = () => {
         const resourceMetrics = ['web', 'db', 'docs', 'pooler'].flatMap((name) =>
           second(own, name),

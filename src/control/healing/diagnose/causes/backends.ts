@@ -98,7 +98,7 @@ const hasProvenOwnCause = (
 };
 
 /** Returns the failing workload, unless it has a reason of its own to fail. */
-const unexplainedClient = (fault: Fault, around: Surroundings): WorkloadRef | undefined => {
+export const unexplainedClient = (fault: Fault, around: Surroundings): WorkloadRef | undefined => {
   const client = clientOf(fault);
   if (client === undefined || isFinding(fault) || isLeaking(fault)) return undefined;
   const kind = fault.disturbance?.suspects[0].kind ?? 'Code';

@@ -21,6 +21,8 @@ import { actionIdOf, isOpen } from '../../../../kubernetes/objects/healing-actio
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, openedAtMs } from '../../../incidents/occurrences.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
+import { isNearOnset, unexplainedClient } from '../causes/backends.ts';
+import { backendsOf } from '../causes/surroundings.ts';
 import { detectsRequestFaults, isAtCause, isUnexplained, workloadUidOf } from '../faults/cases.ts';
 import { hasOwnReason, isNodeLoss, isOutage } from '../faults/outages.ts';
 import { isFading, isLeak, subjectOf } from '../faults/problems.ts';
@@ -260,6 +262,23 @@ const callsUnreachableCause = (pair: Pair): boolean => {
   return isDown || (isVague && isShared(diagnosis?.cause?.kind));
 };
 
+/**
+ * The Incident's workload has lost all its pods, and the fault began in a client of it at that time. A log or a port is
+ * link enough here, since Kubernetes confirms the outage and its Incident already calls for someone.
+ */
+const needsWhatIsDown = (pair: Pair): boolean => {
+  const { incident, fault, seen, outage } = pair;
+  const client = outage && !isFolded(pair) && unexplainedClient(fault, seen.around);
+  if (!client || hadOwnErrorFirst(pair)) return false;
+  return (
+    isNearOnset(Date.parse(incident.spec.since ?? ''), fault) &&
+    backendsOf(seen.around, client.uid).some(
+      ({ server, state }) =>
+        server.uid === subjectOf(incident) && (state === 'Down' || listsAnySymptom(pair)),
+    )
+  );
+};
+
 /** Returns whether a fix has removed the Incident's cause, or whether a fix or an undo was applied moments ago. */
 const isBeingFixed = ({ incident, fix, seen }: Pair): boolean => {
   if (fix?.removesCause) return true;
@@ -339,6 +358,7 @@ export const RULES = {
   Caller: { among: 'Open', holds: showedAtCallerFirst, merges: staysMerged },
   SameDeploy: { among: 'Open', holds: undoesSameDeploy },
   LostNode: { among: 'Open', holds: reportsSameLostNode },
+  Backend: { among: 'Live', holds: needsWhatIsDown, merges: ({ actions }) => !actions },
   Victim: { among: 'Live', holds: isStillVictim, merges: staysMerged },
   Unreachable: { among: 'LiveAnywhere', holds: callsUnreachableCause },
   Aftermath: { among: 'LiveAnywhere', holds: isAftermath },
