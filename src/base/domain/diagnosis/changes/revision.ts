@@ -27,18 +27,25 @@ const VERSION_LABEL = /metadata\.labels\..*(chart|version)$/;
 const isOnlyRelabeled = ({ fields }: WorkloadChange): boolean =>
   fields.length > 0 && fields.every(({ path }) => VERSION_LABEL.test(path));
 
-/** An autoscaler follows the load, so its scaling comes with any fault. An unknown manager may be one. */
-const isScaledDownOnPurpose = (change: WorkloadChange): boolean =>
-  addedReplicas(change) < 0 &&
-  (change.manager.startsWith('kubectl') || isDeployTool(change.manager)) &&
-  !/keda|scaler/i.test(change.manager);
+/**
+ * An autoscaler follows the load, so its scaling comes with any fault. A scaling without a manager counts only as part
+ * of a deploy: a manifest that drops the field leaves one replica, and no record of who did that.
+ */
+const isScaledDownOnPurpose = (scaling: WorkloadChange, all: readonly Candidate[]): boolean => {
+  const { manager, atMs } = scaling;
+  if (!(addedReplicas(scaling) < 0) || /keda|scaler/i.test(manager)) return false;
+  if (manager !== '') return manager.startsWith('kubectl') || isDeployTool(manager);
+  return all.some(
+    ({ change }) => isDeployTool(change.manager) && Math.abs(change.atMs - atMs) <= DEPLOY_MS.usual,
+  );
+};
 
 /** The change alters what runs, or how it is reached. Flags, nodes and quotas have their own rules. */
-const hasEffect = (change: WorkloadChange): boolean => {
+const hasEffect = (change: WorkloadChange, all: readonly Candidate[]): boolean => {
   const { kind, manager } = change;
   // The weights that Argo Rollouts sets are part of a release.
   if (['Flag', 'Node', 'Quota'].includes(kind) || manager === 'rollouts-controller') return false;
-  if (kind === 'Replicas') return isRemoval(change) || isScaledDownOnPurpose(change);
+  if (kind === 'Replicas') return isRemoval(change) || isScaledDownOnPurpose(change, all);
   if (kind === 'Settings' && isOnlyRelabeled(change)) return false;
   // A new object takes nothing away, unless its purpose is to restrict pods.
   return (isEdit(change) || kind === 'NetworkPolicy') && !isRestartOnly(change);
@@ -65,7 +72,7 @@ const hasVisiblePart = ({ change: release, all, fault }: ChangeCheckInput): bool
     ({ change }) =>
       change.kind !== 'Release' &&
       Math.abs(change.atMs - (release.earliestMs ?? release.atMs)) <= DEPLOY_MS.slow &&
-      (hasEffect(change) || (change.kind === 'Template' && fault.release === 'Cleared')) &&
+      (hasEffect(change, all) || (change.kind === 'Template' && fault.release === 'Cleared')) &&
       (change.origin?.name ?? release.object.name) === release.object.name,
   );
 
@@ -149,7 +156,7 @@ const hasOtherCause = (input: ChangeCheckInput): boolean => {
 };
 
 export const isOfSuspectRevision = (input: ChangeCheckInput): boolean =>
-  hasEffect(input.change) &&
+  hasEffect(input.change, input.all) &&
   !isRollback(input) &&
   !hasVisiblePart(input) &&
   reachesFault(input) &&

@@ -104,13 +104,16 @@ const controllerObjection = (
 };
 
 /**
- * Refuses to restore replicas that an autoscaler manages. A scaling to zero leaves no field manager that would show who
- * made it, so this looks for a HorizontalPodAutoscaler instead. That finds KEDA too, which keeps one for each target.
+ * Refuses to restore replicas that an autoscaler manages, except to add pods to running ones, which it can remove again.
+ * A scaling to zero leaves no field manager that would show who made it, so this looks for a HorizontalPodAutoscaler
+ * instead. That finds KEDA too, which keeps one for each target.
  */
 const autoscalerObjection = (facts: RevertInput): string | null => {
   const { kind, namespace, name } = facts.workload.ref;
   const scaler = autoscalerOf(facts.workload.ref, listAt(facts.read, 'autoscalers'));
-  return scaler !== undefined && scalingOf(facts) !== undefined
+  const scaling = scalingOf(facts);
+  const addsPods = scaling?.changed !== 0 && Number(scaling?.healthy) > Number(scaling?.changed);
+  return scaler !== undefined && scaling !== undefined && !addsPods
     ? `the replicas of ${kind} ${namespace}/${name} belong to HorizontalPodAutoscaler ${textAt(scaler, 'metadata', 'name')}: check it, or scale the workload yourself`
     : null;
 };

@@ -33,24 +33,41 @@ const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unkn
   return snapshot === liveSnapshot;
 };
 
-/** Returns whether the object's replicas have changed, and an autoscaler sets them. */
-const isAutoscaled = (
-  { object, replicas }: ChangedObject,
+/** Returns whether the Incident suspects the fall of an object's replicas. */
+const isShortOfPods = ({ object }: ChangedObject, incident: unknown): boolean =>
+  listAt(incident, 'status', 'changes').some(
+    (row) =>
+      at(row, 'suspect') === true &&
+      at(row, 'type') === 'Replicas' &&
+      at(row, 'name') === object.name,
+  );
+
+/**
+ * Returns the objects whose changed replicas are left to an autoscaler. A suspect fall is undone all the same: the
+ * autoscaler has not corrected it, and an undo without it would leave the fault.
+ */
+const autoscaledIn = (
+  objects: readonly ChangedObject[],
   autoscalers: readonly unknown[],
-): boolean => replicas !== undefined && autoscalerOf(object, autoscalers) !== undefined;
+  incident: unknown,
+): readonly ChangedObject[] =>
+  objects.filter(
+    (each) =>
+      each.replicas !== undefined &&
+      autoscalerOf(each.object, autoscalers) !== undefined &&
+      !isShortOfPods(each, incident),
+  );
 
 /** Returns the edit that restores an object, if it needs one. Replicas that an autoscaler sets, and a held autoscaler, are left alone. */
 const editsFor = (
   changed: ChangedObject,
   live: unknown,
-  autoscalers: readonly unknown[],
+  isAutoscaled: boolean,
 ): readonly ObjectEdit[] => {
   // The ConfigMap was listed only in case it had been pruned. It still exists, so there is nothing to restore.
   if (changed.mayBePruned && live !== null) return [];
   if (isHeld(live)) return [];
-  const kinds = changed.kinds.filter(
-    (kind) => kind !== 'Replicas' || !isAutoscaled(changed, autoscalers),
-  );
+  const kinds = changed.kinds.filter((kind) => kind !== 'Replicas' || !isAutoscaled);
   const edit = editOf({ ...changed, kinds }, live);
   return isDeleted(edit) || edit.fields.length > 0 ? [edit] : [];
 };
@@ -60,6 +77,7 @@ const reversalOf = async (
   ports: ReadPorts,
   { objects, ...texts }: RevertProposal,
   live: readonly unknown[],
+  incident: unknown,
 ): Promise<Fact<Reversal>> => {
   if (!objects.every((changed, index) => isAsLogged(changed, live[index])))
     return unknown('the changed objects: they have just changed again');
@@ -68,25 +86,28 @@ const reversalOf = async (
   const autoscalers = scaled
     ? await readList(ports, { ...SCALERS[0].place, namespace: scaled.object.namespace })
     : known([], 0, 'the plan');
-  return mapFact(autoscalers, (allAutoscalers) => ({
-    ...texts,
-    doubts: [
-      ...texts.doubts,
-      ...objects
-        .filter((each) => isAutoscaled(each, allAutoscalers))
-        .map(({ object }) => ({
+  return mapFact(autoscalers, (allAutoscalers) => {
+    const autoscaled = autoscaledIn(objects, allAutoscalers, incident);
+    return {
+      ...texts,
+      doubts: [
+        ...texts.doubts,
+        ...autoscaled.map(({ object }) => ({
           reason: 'PartialUndo' as const,
           text: `the replicas of ${object.name} are left to its autoscaler`,
         })),
-      ...objects
-        .filter((_, index) => isHeld(live[index]))
-        .map(({ object }) => ({
-          reason: 'PartialUndo' as const,
-          text: `${object.kind} ${object.name} stays as it is, because a ReplicaHold has raised its minimum`,
-        })),
-    ],
-    edits: objects.flatMap((changed, index) => editsFor(changed, live[index], allAutoscalers)),
-  }));
+        ...objects
+          .filter((_, index) => isHeld(live[index]))
+          .map(({ object }) => ({
+            reason: 'PartialUndo' as const,
+            text: `${object.kind} ${object.name} stays as it is, because a ReplicaHold has raised its minimum`,
+          })),
+      ],
+      edits: objects.flatMap((changed, index) =>
+        editsFor(changed, live[index], autoscaled.includes(changed)),
+      ),
+    };
+  });
 };
 
 /** Adds the facts of a revert's further workloads. A workload that is gone is left out, which ends the request. */
@@ -167,7 +188,7 @@ export const readRevertFacts = async (
   // A recorded revert keeps its stored edits. For a new one they are computed from the live objects.
   const reversalFact = stored
     ? known(stored, 0, 'the Secret')
-    : await reversalOf(ports, plan.revert as RevertProposal, liveObjects);
+    : await reversalOf(ports, plan.revert as RevertProposal, liveObjects, incident);
   if (reversalFact.kind === 'unknown') return reversalFact;
   const reversal = reversalFact.value;
   // An object that needs no edit has none, so the live objects are lined up with the edits again.

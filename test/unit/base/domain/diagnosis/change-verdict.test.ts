@@ -144,6 +144,16 @@ it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>(
     ['web'],
   ],
   ['the replicas that a deploy took away', {}, [scaledDown('helm')], ['web']],
+  [
+    'the replicas that a manifest has dropped',
+    {},
+    [
+      scaledDown(''),
+      changed('Autoscaler', 'new', 'cause', { operation: 'Created', manager: 'helm' }),
+    ],
+    ['web'],
+  ],
+  ['no scaling by an unknown manager', {}, [scaledDown('')], []],
   ['no scaling by an autoscaler', {}, [scaledDown('kube-controller-manager')], []],
   ['the deploy of a caller', {}, [{ ...release, role: 'caller' }], ['web']],
   [
