@@ -49,7 +49,8 @@ it('does not suspect a deploy that coincides with the full volume of a backend',
   const own = await scaledDownBy(APPLY);
   const line = 'ERROR could not write to file "base/1": No space left on device';
   Object.assign(own.faults, { web: () => line, db: () => line });
-  await own.stage.run(120);
+  await own.stage.run(240, () => own.diagnoses().some(Boolean));
+  await own.stage.run(30);
   expect(own.diagnoses()).toMatchObject([{ cause: { name: 'db', kind: 'Volume' } }]);
   expect([suspectsOf(own), undosOf(own)]).toEqual([[], []]);
 });
