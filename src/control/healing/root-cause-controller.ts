@@ -66,7 +66,11 @@ export class RootCauseController {
     this.#troubles = new Troubles(ports);
     const { cluesOf } = this.#investigator;
     this.#diagnosis = new DiagnosisPass(ports, options, { ...parts, cluesOf });
-    this.#proposals = new Proposals(ports, options, parts.versions);
+    this.#proposals = new Proposals(ports, options, {
+      versions: parts.versions,
+      readConfigMaps: (workload, sinceMs) =>
+        void parts.changes.configMaps.refresh(workload, sinceMs),
+    });
     this.#reporter = new IncidentReporter(ports, options, {
       writer: this.#writer,
       refusals: parts.refusals,

@@ -67,8 +67,6 @@ export interface Plan {
   readonly askedFor?: ApprovalReason;
   /** The plan is refused if it turns out to need approval, because a better approval request exists or will follow. */
   readonly isOnlyAutomatic?: true;
-  /** The next plan, a revert, is requested in its place, and only once this one would be. */
-  readonly yieldsToRevert?: true;
   /**
    * The other pods of a call cycle, each with the plan of its own policy, or the further workloads of a revert. All of
    * them pass the guards and share one HealingAction, or nothing is done.

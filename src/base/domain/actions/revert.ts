@@ -96,8 +96,6 @@ export interface RevertProposal {
   readonly workloads?: readonly string[];
   /** Those of them that were changed like the first, and serve no requests. */
   readonly workers?: readonly string[];
-  /** Several workloads have the suspect setting or image, so a rollback of one would undo only half of the fault. */
-  readonly isIndivisible?: true;
   /** The workloads that the diagnosis blames, as `Kind/name`. They do not count as dependents. */
   readonly failing?: readonly string[];
   /** If there are any, the revert is refused. */

@@ -349,9 +349,6 @@ const admitVariant = async (context: AdmissionContext, gathered: Variant): Promi
     record: async (records): Promise<Recording<Attempt>> => {
       if (context.isOnlyCheck)
         return { result: { kind: 'observed', facts: gathered.facts }, isRecorded: false };
-      const { yieldsToRevert, needsApproval } = gathered.facts.plan;
-      if (yieldsToRevert && needsApproval)
-        return { result: refused(gathered, forWholeDeploy(action)), isRecorded: false };
       if (isOutdated(gathered, records)) {
         const changed = missing('the HealingActions of the workload: they have just changed');
         return { result: { ...refused(gathered, changed), isOutdated: true }, isRecorded: false };

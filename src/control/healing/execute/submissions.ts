@@ -8,7 +8,11 @@
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import { isUndo, restoresObjects } from '../../../base/domain/actions/action-traits.ts';
+import {
+  isUndo,
+  restoresObjects,
+  restoresTemplate,
+} from '../../../base/domain/actions/action-traits.ts';
 import type { Plan } from '../../../base/domain/actions/healing.ts';
 import type { BlockReason } from '../../../base/domain/actions/verdict.ts';
 import { endText } from '../../../base/domain/runtime/clock.ts';
@@ -62,6 +66,8 @@ const NEVER_AS_A_WHOLE = [
   'Protected',
   'RBACDenied',
 ];
+/** The refusals of a rollback that need not apply to patches. */
+const NOT_BY_HISTORY = ['MinHealthy', 'NotConfident', 'NoWayBack', 'RBACDenied'];
 
 /**
  * Returns whether the next plan is tried after `plan` was refused for `reason`. The first case that applies decides, so
@@ -73,20 +79,20 @@ const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
   if (plan.rule) return true;
   // A rule is an instruction of its own, so the refusal of a diagnosed fix does not hold it back.
   if (next.rule && reason !== 'FactMissing') return true;
+  // The plan was offered only in case it runs at once.
+  if (plan.isOnlyAutomatic) return true;
   // The next plan is a revert that is known to be impossible. It is submitted only for its explanation, which is useful
   // only if this plan has found no way back either.
   if (next.revert?.refusal) return reason === 'NoWayBack';
-  if (plan.yieldsToRevert) return reason === 'TargetBusy';
-  // Half of a release is undone only where the whole of it never can be. Any other refusal may end.
-  if (plan.revert?.isIndivisible && isUndo(next.step.action))
-    return NEVER_AS_A_WHOLE.includes(reason);
-  // A rollback may be possible where a revert is not. But if the revert has to wait, as for another request about
-  // the same deploy, so does the rollback.
+  // Another writer stands in only where this one never can write. Any other refusal may end, or would apply again.
+  if (isUndo(plan.step.action) && isUndo(next.step.action) && plan.step.action !== next.step.action)
+    return (next.revert ? NOT_BY_HISTORY : NEVER_AS_A_WHOLE).includes(reason);
+  // If a revert has to wait, as for another request about the same deploy, so does the next plan.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
   // After a refused trial, another trial or an undo is a different remedy, with guards of its own.
   if (plan.trial && (next.trial || isUndo(next.step.action))) return reason !== 'FactMissing';
-  // The general rule: go on if the plan was offered only in case it runs at once, or if only this step is refused.
-  if (plan.isOnlyAutomatic === true || ABOUT_ONE_STEP.has(reason)) return true;
+  // The general rule: go on if only this step is refused.
+  if (ABOUT_ONE_STEP.has(reason)) return true;
   // Other refusals are waited out, except that of a release that cannot be undone. Then a revert or a trial may still
   // help, and so may a step that comes earlier in the policy but was ranked lower.
   if (reason !== 'NoWayBack') return false;
@@ -223,6 +229,11 @@ export class Submissions {
     const isLeftToGit = objectionOf(earlier.submission) === 'OwnedByGit';
     // `OwnedByGit` leads to a pull request, so the refusal of a later rule must not hide it.
     if (plan.rule !== undefined && isLeftToGit) return true;
+    // Patches only stood in for the history, whose refusal is more exact.
+    const { step, isOnlyAutomatic } = earlier.plan;
+    const stoodIn =
+      restoresTemplate(step.action) && !isOnlyAutomatic && plan.revert?.objects.length;
+    if (stoodIn && reason === 'NoWayBack') return true;
     // Otherwise the latest refusal is reported, unless the earlier plan was a revert.
     if (!earlier.plan.revert) return false;
     // Why the whole deploy cannot be reverted says more than why a part of it cannot be rolled back.

@@ -9,7 +9,12 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
-import { isUndo, restoresTemplate, traitsOf } from '../../../base/domain/actions/action-traits.ts';
+import {
+  isUndo,
+  restoresObjects,
+  restoresTemplate,
+  traitsOf,
+} from '../../../base/domain/actions/action-traits.ts';
 import {
   asking,
   type Diagnosis,
@@ -157,14 +162,21 @@ const isUndoByOthers = (change: WorkloadChange): boolean => {
   return change.manager !== '' && !isHomeostatChange(change);
 };
 
+/** What the undo reads besides the cluster's state. */
+interface UndoSources extends Pick<ChangeContext, 'readConfigMaps'> {
+  /** Without them, nothing is reverted. */
+  readonly versions: ChangeContext['versions'] | undefined;
+}
+
+const NO_VERSIONS: ChangeContext['versions'] = { before: () => undefined, hasServed: () => false };
+
 export class Proposals {
   readonly #ports: HealingPorts;
   readonly #options: HealingOptions;
-  readonly #versions: ChangeContext['versions'] | undefined;
+  readonly #sources: UndoSources;
 
-  /** @param versions without them, nothing is reverted */
-  constructor(ports: HealingPorts, options: HealingOptions, versions?: ChangeContext['versions']) {
-    this.#versions = versions;
+  constructor(ports: HealingPorts, options: HealingOptions, sources: UndoSources) {
+    this.#sources = sources;
     this.#ports = ports;
     this.#options = options;
   }
@@ -306,9 +318,9 @@ export class Proposals {
     // The fixes that are still open here are not helping, so some remedies may go ahead: a trial, and a revert if all
     // of them are `unhelpful`. A rollback or the restart of one pod may not. It needs a contrast between pods, which
     // the new pods of an open fix blur.
-    const remedies = this.#ports.remedies.filter(({ treats }) => {
+    const remedies = this.#ports.remedies.filter(({ id, treats }) => {
       if (openFixes.length === 0 || treats === 'Trial') return true;
-      return treats === 'Change' && unhelpful.length === openFixes.length;
+      return restoresObjects(id) && unhelpful.length === openFixes.length;
     });
     const problems = actingPolicies.map((policy) => ({
       ...this.#problem(policy, assessedCase, workloadUid),
@@ -360,14 +372,17 @@ export class Proposals {
     assessedCase: AssessedCase,
     symptoms: readonly Evidence[] = assessedCase.symptoms,
   ): ChangeContext | undefined {
-    if (!watched || !this.#versions || isFinding(assessedCase)) return undefined;
+    if (!watched || isFinding(assessedCase)) return undefined;
     const { uid, namespace } = watched.policy.metadata;
     // A policy may only undo changes for an Incident of its own namespace.
     if (assessedCase.incident?.metadata.namespace !== namespace) return undefined;
     return {
       state: this.#ports.state,
       targets: watched.targets,
-      versions: this.#versions,
+      versions: this.#sources.versions ?? NO_VERSIONS,
+      storesValues: this.#sources.versions !== undefined,
+      readConfigMaps: this.#sources.readConfigMaps,
+      detectedMs: occurredAtMs(assessedCase.incident),
       symptoms: symptoms.filter(({ trigger }) => trigger.policyUid === uid),
       weighed: assessedCase.assessment.weighing?.weighed ?? [],
       suspectRows: suspectRows(assessedCase.assessment),
@@ -439,7 +454,7 @@ export class Proposals {
     return {
       ...input,
       diagnoses: isAtCause(assessedCase) ? this.#diagnoses(assessedCase, policySymptoms) : [],
-      unconfirmed: plausibleDiagnoses({ ...input, assessedCase, symptoms: policySymptoms, pods }),
+      unconfirmed: plausibleDiagnoses({ assessedCase, symptoms: policySymptoms, pods }),
     };
   }
 

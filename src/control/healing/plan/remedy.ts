@@ -15,6 +15,7 @@ import type {
   PlanStep,
 } from '../../../base/domain/actions/healing.ts';
 import type { Versions } from '../../../base/domain/actions/revert.ts';
+import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import type { Cause } from '../../../base/domain/diagnosis/cause.ts';
 import type { WeighedChange } from '../../../base/domain/diagnosis/changes/verdict.ts';
 import type { CauseVerdict } from '../../../base/domain/diagnosis/release.ts';
@@ -54,6 +55,12 @@ export interface ChangeContext {
   readonly state: ClusterState;
   readonly targets: WatchedPolicy['targets'];
   readonly versions: Versions;
+  /** False without the chart value `revert.enabled`. `versions` then knows none. */
+  readonly storesValues: boolean;
+  /** Has the ConfigMaps of a workload read now, unless they were read since `sinceMs`. A later pass sees the result. */
+  readonly readConfigMaps: (workload: WorkloadRef, sinceMs: UnixMs) => void;
+  /** When the fault of the Incident was detected. */
+  readonly detectedMs: UnixMs;
   /** The symptoms that the policy's triggers report, in any workload of the Incident. */
   readonly symptoms: readonly Evidence[];
   /** The recent changes of the namespace, each with the part that its workload has in the fault. */
@@ -81,7 +88,7 @@ export interface PlanInput {
   readonly suspects?: readonly WeighedChange[] | undefined;
   /** Whether the workload's last release caused the fault. Absent if no release is suspected. */
   readonly releaseVerdict?: CauseVerdict['verdict'] | undefined;
-  /** Absent if no healthy versions are kept, or the Incident is another namespace's. */
+  /** Absent for a concurrency finding, or if the Incident is another namespace's. */
   readonly changes?: ChangeContext | undefined;
   /** Earlier HealingActions. They alone decide the next step, so a new leader continues where the previous one stopped. */
   readonly records?: readonly ActionSummary[];
@@ -107,16 +114,6 @@ export interface PlanInput {
 export interface RemedyRank {
   /** The plan is offered after all others, in case they are refused. */
   readonly isLastResort?: boolean;
-  /** The plan does not wait for the verdict on a release, because no rollback would follow, or only minutes later. */
-  readonly needsNoVerdict?: boolean;
-  /** The plan undoes a release too, and more of its deploy than a rollback would. */
-  readonly coversRelease?: boolean;
-  /** The plan undoes the same release in several workloads, so it is requested whenever a rollback would be. */
-  readonly coversTwins?: boolean;
-  /** The plan will be refused. It is offered only so that the Incident shows the reason. */
-  readonly isImpossible?: boolean;
-  /** No other remedy may run instead. */
-  readonly isExclusive?: boolean;
   /** Only telemetry points to the plan's pod, so a trial goes first. */
   readonly isGuess?: boolean;
   /** The pods ran well with the suspect change, so this trial goes before a request to undo the change. */
@@ -139,7 +136,7 @@ export interface Remedy {
    * What the remedy takes for the cause: the state of a pod, a release, or another change. A trial assumes no cause.
    * Remedies are ranked by this.
    */
-  readonly treats: 'Pod' | 'Release' | 'Change' | 'Trial';
+  readonly treats: 'Pod' | 'Undo' | 'Trial';
   /** Returns the candidates, the most urgent first. It need not consider other remedies. */
   propose(problem: PlanInput, steps: Steps): readonly CandidatePlan[];
   /**

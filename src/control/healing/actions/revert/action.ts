@@ -3,7 +3,7 @@
  * The action `revert`: undoes a deploy or an edit by returning its ConfigMaps, Services and workloads to their last
  * healthy versions. The planner calls `propose`, and the executor calls the other members.
  *
- * `propose.ts` finds what has to go back. `preconditions.ts` may refuse, and `approval.ts` and `alone.ts` say why an
+ * `scope.ts` finds what has to go back. `preconditions.ts` may refuse, and `approval.ts` and `alone.ts` say why an
  * approver is needed. `requests.ts` builds the writes, and `outcome.ts` judges the result. The values may be passwords,
  * so they are kept in the operator's Secret (`value-store.ts`) and never in the HealingAction.
  */
@@ -16,6 +16,7 @@ import type { Action } from '../../execute/action.ts';
 import { verifyTrigger } from '../../execute/rule/rule.ts';
 import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { exchangedConfigMaps } from '../../execute/shared/deploy/settings.ts';
+import { proposeForRule, undo } from '../undo/propose.ts';
 import { placeOf } from './adapters.ts';
 import { whyNotAlone } from './alone.ts';
 import { whyAsk } from './approval.ts';
@@ -36,7 +37,6 @@ import {
   workloadsOf,
 } from './pods.ts';
 import { preconditions } from './preconditions.ts';
-import { proposal } from './propose.ts';
 import {
   deployedIn,
   intents,
@@ -90,7 +90,9 @@ const ownSpec: NonNullable<Revert['ownSpec']> = (facts) => {
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
 export const revert: Revert = underGit({
   id: 'revert',
-  ...proposal,
+  ...undo,
+  fits: 'The revision behind the first suspect change of an Incident, if it changed more than one pod template or the history cannot restore that.',
+  proposeForRule,
   title:
     'Undoes a deploy or an edit: returns its objects to the last state that was healthy as a whole.',
   params: revertParams,

@@ -40,14 +40,7 @@ import {
 import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
-import {
-  changesWorkload,
-  hasNewImage,
-  isSameChange,
-  isTarget,
-  needsUndo,
-  type Scope,
-} from './scope.ts';
+import { changesWorkload, hasNewImage, isTarget, needsUndo, type Scope } from './scope.ts';
 
 const MAX_SUMMARY = 400;
 
@@ -56,7 +49,7 @@ const MAX_SUMMARY = 400;
  * manifest. A new chart version in the pods' labels, or a checksum, cannot, unless a Service has an outage: its
  * selector may use that label.
  */
-const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
+export const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
   if (change.kind === 'Replicas' && !needsUndo(change)) {
     const isFromManifest = change.origin !== undefined || change.manager.endsWith('-apply');
     return scope.isSuspect(change) && addedReplicas(change) < 0 && isFromManifest;
@@ -79,16 +72,14 @@ const changesBehaviour = (scope: Scope, change: ObservedChange): boolean => {
  */
 const isRestarted = (scope: Scope, workload: WorkloadFacts): boolean => {
   const reaching = scope.reaching(workload);
-  const goesBack = (change: ObservedChange): boolean =>
-    scope.changes.some((each) => isSameChange(each, change));
   const edit = reaching.find(
-    (each) => each.loadedMs !== undefined && needsUndo(each) && goesBack(each),
+    (each) => each.loadedMs !== undefined && needsUndo(each) && scope.has(each),
   );
   if (edit === undefined) return false;
   const existedBefore = (workload.createdAtMs ?? 0) < edit.atMs - ROUNDING_MS;
   const keepsLaterRelease = reaching.some(
     (each) =>
-      each.kind === 'Template' && needsUndo(each) && each.atMs > edit.atMs && !goesBack(each),
+      each.kind === 'Template' && needsUndo(each) && each.atMs > edit.atMs && !scope.has(each),
   );
   // A workload that was created or released since the edit may need the new values.
   if (!existedBefore || keepsLaterRelease) return false;
@@ -225,7 +216,8 @@ const obstacleIn = (
     return `${nonTarget.ref.kind} ${nonTarget.ref.name} would have to go back too, and is no target of the policy`;
   // The first workload and its twins are not refused here: the preconditions check their data more exactly.
   const database = workloads.find(
-    (each) => each !== scope.first && !scope.likeness(each) && mayHaveConvertedData(scope, each),
+    (each) =>
+      each !== scope.first && !scope.isChangedAlike(each) && mayHaveConvertedData(scope, each),
   );
   if (database)
     return `${database.ref.name} would have to go back too, and its new image may have converted the data on its volume`;
@@ -314,7 +306,7 @@ const workersAmong = (scope: Scope, workloads: readonly WorkloadFacts[]) => {
     .filter(({ detector }) => detector === BACKLOG)
     .map(subjectKey);
   const workers = workloads
-    .filter((each) => scope.likeness(each) || behind.includes(each.ref.uid))
+    .filter((each) => scope.isChangedAlike(each) || behind.includes(each.ref.uid))
     .filter(({ ref }) => {
       const peers = new Peers(scope.context.state, ref.namespace);
       const peer = peers.find(ref.uid);
@@ -377,7 +369,6 @@ export const proposalFor = (
     objects: inOrder(scope, objects),
     workloads: workloads.map(({ ref }) => keyOf(ref)),
     ...workersAmong(scope, workloads),
-    ...(workloads.some((each) => scope.likeness(each)) && { isIndivisible: true as const }),
     failing: failingIn(scope),
     suspects: rows.map(keyOf),
     ...(isNamedByKubernetes(scope) && { isNamedByKubernetes: true as const }),

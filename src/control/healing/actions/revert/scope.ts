@@ -1,17 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Finds what has to go back together with a suspect change, so that the result is a state that has run before: the
- * suspect's deploy, the deploys before and after it that were never healthy, and the workloads that take part. An edit
- * by hand counts as a deploy of one change.
+ * suspect's revision, and those before and after it that were never healthy. An edit by hand is a revision of one
+ * change.
  *
- * A "suspect" is a change that the diagnosis blames for the fault. A change "reaches" a workload if it is made to the
- * workload, or to an object that the workload uses, such as a ConfigMap or a Service. A "twin" is a workload that the
- * same deploy has given the suspect's new image or changed variable.
+ * All of a revision goes back, sound parts included, for each workload that takes part in the fault or shares something
+ * that changed. A change "reaches" a workload if it is made to the workload, or to an object that the workload uses.
  *
  * The constructor of `Scope` starts from the suspect, and adds deploys and workloads until nothing more is added.
  */
 
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
+import type { ChangedObject } from '../../../../base/domain/actions/revert.ts';
+import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
 import {
   isEdit,
@@ -30,13 +31,12 @@ import {
   isDuring,
   isSameDeployer,
 } from '../../../../base/domain/diagnosis/deploy.ts';
-import { type Likeness, likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
+import { likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
-import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
@@ -54,6 +54,9 @@ export const needsUndo = (change: ObservedChange): boolean =>
   !isRestartOnly(change) &&
   !['Flag', 'Node'].includes(change.kind) &&
   (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
+
+const isRelease = (change: ObservedChange): boolean =>
+  change.kind === 'Template' && change.operation === 'Updated' && needsUndo(change);
 
 /** Whether a change ends a scaling to zero. Its manager is ignored, since a write to `scale` may have none. */
 const isScaledBack = ({ kind, fields }: ObservedChange): boolean =>
@@ -143,15 +146,8 @@ export class Scope {
     this.deploys = this.#series.filter((each) => each.changes.some((one) => this.isSuspect(one)));
     this.suspected = this.deploys[0] ?? suspectDeploy;
 
-    // Start with the workloads at fault and their twins, and grow until the scope is complete.
     this.#sharing.add(first);
     this.workloads.add(first);
-    // A twin that may not be written stays out, and the request names it. In scope, it would rule the revert out.
-    const mayBeWritten = (workload: WorkloadFacts): boolean =>
-      isTarget(this, workload) && protectingMark(workload) === null;
-    for (const each of this.#otherWorkloads())
-      if (this.isAtFault(each) || (this.likeness(each) && mayBeWritten(each)))
-        this.workloads.add(each);
     while (this.#grow());
   }
 
@@ -163,22 +159,50 @@ export class Scope {
     return this.suspects.some((each) => isSameChange(each.change, change));
   }
 
+  has(change: ObservedChange): boolean {
+    return this.changes.some((each) => isSameChange(each, change));
+  }
+
+  /** Whether the revision has given a workload another pod template. */
+  releases({ uid }: WorkloadRef): boolean {
+    const workload = [...this.workloads].find(({ ref }) => ref.uid === uid);
+    return this.changes.some((each) => workload && isRelease(each) && this.uses(workload, each));
+  }
+
+  /**
+   * Whether the template of the first workload is all that goes back.
+   * @param objects what patches would restore, which adds replicas, pruned ConfigMaps and checksums that have to stay
+   */
+  isOneTemplate(objects: readonly ChangedObject[] = []): boolean {
+    const edits = this.changes.filter((each) => needsUndo(each) && each.kind !== 'Release');
+    return (
+      edits.length > 0 &&
+      edits.every((each) => isRelease(each) && this.uses(this.first, each)) &&
+      objects.length <= 1 &&
+      objects.every(({ kinds, keptPaths }) => kinds.length === 1 && keptPaths.length === 0)
+    );
+  }
+
+  /** Whether the revision has edited something that the pods of the first workload read. */
+  changesSettings(): boolean {
+    return this.changes.some(
+      (each) =>
+        ['ConfigMap', 'Secret'].includes(each.kind) &&
+        needsUndo(each) &&
+        this.reaching(this.first).some((one) => isSameChange(one, each)),
+    );
+  }
+
   /** Whether a change belongs to one of the deploys that are undone. */
   isDeployed(change: ObservedChange): boolean {
     return this.deploys.some(({ changes }) => changes.includes(change));
   }
 
-  /** What a twin has in common with the suspect; `undefined` for any other workload. */
-  likeness(workload: WorkloadFacts): Likeness | undefined {
-    return this.suspected.changes
-      .filter((each) => changesWorkload(each, workload))
-      .map((each) => likenessOf(this.suspect.change, each))
-      .find(Boolean);
-  }
-
-  /** Whether a twin has the same changed variable. Unlike a new image, that gives no reason to expect a slow start. */
-  sharesVariable(): boolean {
-    return [...this.workloads].some((each) => this.likeness(each) === 'Variable');
+  /** Whether the revision has given a workload the suspect's new image or changed variable. */
+  isChangedAlike(workload: WorkloadFacts): boolean {
+    return this.suspected.changes.some(
+      (each) => changesWorkload(each, workload) && likenessOf(this.suspect.change, each),
+    );
   }
 
   /** Whether a workload has a symptom, is reached by a suspect change, or is named by the diagnosis. */
@@ -220,43 +244,16 @@ export class Scope {
     return followsHealthy && !this.log.some(undoesChange);
   }
 
-  /** Whether the revision from before the suspect has been deleted, so that no rollback leads to it. */
-  lacksHistory(): boolean {
-    const { ref, revisionHistoryLimit = Infinity } = this.first;
-    // A workload without ReplicaSets, such as a StatefulSet, is assumed to keep its current revision and the allowed
-    // history.
-    const keptRevisions = this.context.state.replicaSetCount(ref.uid) || revisionHistoryLimit + 1;
-    return (
-      // Each template change from the suspect on has made a revision, so one more than that must have been kept.
-      this.suspect.change.kind === 'Template' && keptRevisions <= this.#templatesSince().length
-    );
-  }
-
-  /** Whether a restart followed a release from Git. A rollback would then undo only that restart. */
-  isBehindRestart(): boolean {
-    return (
-      GIT_MANAGERS.has(this.suspect.change.manager) &&
-      this.#templatesSince().some((each) => isRestartOnly(each) && !isHomeostatChange(each))
-    );
-  }
-
-  /** The template changes of the first workload, from the suspect on. */
-  #templatesSince(): readonly ObservedChange[] {
+  /** The releases of the first workload that were made by hand after the suspect. */
+  #laterByHand(): readonly ObservedChange[] {
     return this.log.filter(
       (each) =>
-        each.kind === 'Template' &&
+        isRelease(each) &&
         changesWorkload(each, this.first) &&
-        each.atMs >= this.suspect.change.atMs,
-    );
-  }
-
-  /**
-   * The releases by hand that followed the suspect, if they have to join the revert. Usually they do not, because
-   * `rollback` can go back past them. It cannot once the revision from before the suspect has been deleted.
-   */
-  #laterByHand(): readonly ObservedChange[] {
-    return (this.lacksHistory() ? this.#templatesSince().slice(1) : []).filter(
-      (each) => needsUndo(each) && each.manager !== '' && !isDeployTool(each.manager),
+        each.atMs > this.suspect.change.atMs &&
+        each.manager !== '' &&
+        !isDeployTool(each.manager) &&
+        !each.isUndo,
     );
   }
 
@@ -287,9 +284,9 @@ export class Scope {
       return [...candidates].some((workload) => this.uses(workload, change));
     });
 
-    // Add the changed workloads that use a restored ConfigMap or Service, or that may be the cause.
+    // Add the workloads that use a changed object of the scope, or take part in the fault.
     const shared = this.changes.filter(
-      (each) => needsUndo(each) && ['ConfigMap', 'Service'].includes(each.kind),
+      (each) => needsUndo(each) && ['ConfigMap', 'Secret', 'Service'].includes(each.kind),
     );
     for (const workload of this.#otherWorkloads()) {
       const isChanged = nearbyChanges.some(
@@ -297,9 +294,11 @@ export class Scope {
           changesWorkload(each, workload) ||
           (each.kind === 'ConfigMap' && this.reads(workload).includes(each.object.name)),
       );
-      if (!isChanged) continue;
-      if (shared.some((each) => this.uses(workload, each))) this.#sharing.add(workload);
-      if (this.#sharing.has(workload) || this.#mayBeCause(workload)) this.workloads.add(workload);
+      if (isChanged && shared.some((each) => this.uses(workload, each)))
+        this.#sharing.add(workload);
+      const mayTakePart = isChanged && this.#mayTakePart(workload);
+      if (this.#sharing.has(workload) || this.isAtFault(workload) || mayTakePart)
+        this.workloads.add(workload);
     }
 
     // Add the earlier and later deploys that have to go back too.
@@ -310,10 +309,13 @@ export class Scope {
   }
 
   /**
-   * Whether this is a callee that may have caused failing or slow requests. A callee that was deployed at the same
-   * moment may respond differently, and show no fault itself.
+   * Whether a changed workload may take part in the fault, although it shows no symptom: a worker with the same image
+   * has no requests, and a callee may respond differently.
    */
-  #mayBeCause(workload: WorkloadFacts): boolean {
+  #mayTakePart(workload: WorkloadFacts): boolean {
+    // One that may not be written stays out, and the request names it. In scope, it would rule the undo out.
+    if (this.isChangedAlike(workload))
+      return isTarget(this, workload) && protectingMark(workload) === null;
     const { state, weighed } = this.context;
     if (!this.context.symptoms.some(showsInRequests) || this.suspect.change.kind === 'Service')
       return false;

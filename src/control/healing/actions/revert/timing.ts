@@ -1,51 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Decides when a revert is offered. `awaitedBy` delays it while the fault may still end by itself. `isForRollback`
- * leaves a lone template change to `rollback`. `isStalled` and `rulesOutRollback` say when a revert need not wait for
- * the verdict on the release.
+ * Decides when an undo is offered. `awaitedBy` delays it while the fault may still end by itself. Once users are harmed
+ * or the new pods keep failing, `asksAtOnce` ends the waits that rest on no evidence.
  *
  * A "release" is a change of the pod template. Its verdict says whether the diagnosis blames it for the fault, and is
  * `Pending` until that is known. The "onset" is when the first symptom began.
  */
 
-import type { HealingPolicy } from '../../../../api/healing-policy.ts';
-import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
-import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
-import type { RevertProposal } from '../../../../base/domain/actions/revert.ts';
-import { FAILS_ALL } from '../../../../base/domain/actions/trial.ts';
+import type { PlanStep, PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
-import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
-import { changesSamePart } from '../../../../base/domain/diagnosis/deploy.ts';
+import { changesSamePart, isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
+import { JOB_LEAD_MS } from '../../../../base/domain/diagnosis/migration.ts';
 import {
   beganAtMs,
   isReportedByCallers,
   outlastedMs,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
-import { concernsPods } from '../../../../base/domain/evidence/outage.ts';
+import { concernsPods, restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { startsBadlyWithoutClaim } from '../../../safety/pod-data.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
+import { actsOnGuess } from '../undo/steps.ts';
 import { MIN_CRASHES } from './pods.ts';
 import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } from './scope.ts';
 
-/** Within this time of a deploy, the ConfigMaps have been polled again. */
-const POLL_MS = 90_000;
+/** After this time, a ConfigMap that cannot be read again is no longer waited for. */
+const REREAD_MS = 90_000;
 /** Most passing symptoms of a rollout end within this time, such as the exits of pods that wait for one another. */
 const TRANSIENT_MS = 60_000;
 /**
- * How long a revert waits for the verdict on a release, which may be `Pending` for a minute if pods crash. The verdict
- * may start an automatic rollback, and an approval request just before that would be wasted.
+ * Requests that fail this long after the last new pod became Ready were not dropped by the rollout. Most verdicts on a
+ * release have come by then too, so that few requests are overtaken by an automatic rollback.
  */
-const VERDICT_MS = 75_000;
+const OUTLASTS_MS = 15_000;
 /**
  * A new pod gets twice the fastest known start, plus `margin`, to become Ready. `unknown` stands in for that start if
  * no pod has been faster.
@@ -186,141 +179,34 @@ const mayBeUndone = (scope: Scope, nowMs: UnixMs): boolean =>
     );
   });
 
-/**
- * Returns what has to happen before the revert is submitted, as a clause that follows "not undone before"; `undefined`
- * if nothing has to. The first two waits, for unread ConfigMaps and for a possible fix, apply even if the cause is
- * certain.
- */
-export const awaitedBy = (
-  scope: Scope,
-  { deploy }: RevertProposal,
-  nowMs: UnixMs,
-): string | undefined => {
-  const { context, suspect, first } = scope;
-  const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
-  // ConfigMaps are polled, so one that was last read before the deploy ended may have an edit that the revert would
-  // miss.
-  const hasStaleConfigMaps =
-    deploy !== undefined &&
-    nowMs < deploy.toMs + POLL_MS &&
-    [...scope.workloads].some(({ ref }) =>
-      context.state.changes
-        .configMapReads(ref)
-        .some(({ readMs }) => readMs !== null && readMs < deploy.toMs),
-    );
-  if (hasStaleConfigMaps) return 'its ConfigMaps have been read again';
-  // A deploy that only repeats undone values cannot be a fix, so there is nothing to wait for.
-  if (isRepeat(scope)) return undefined;
-  if (mayBeFixed(scope, onsetMs, nowMs))
-    return 'it is clear that the last deploy has not fixed the fault';
-
-  // The remaining waits apply only while the suspect is not certainly the cause.
-  if (suspect.verdict === 'Certain') return undefined;
-  if (mayBeUndone(scope, nowMs))
-    return 'it is clear that the symptoms outlast the revert of its other part';
-  const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
-  const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
-    isStarting &&
-    facts.createdAtMs < lastDeployMs(scope) + TRANSIENT_MS &&
-    nowMs < (facts.startsUntilMs ?? 0) &&
-    !(first.readyReplicas === 0 && startsBadlyWithoutClaim(facts, nowMs));
-  if (isRelease && scope.podsOf(first).some(isStillStarting))
-    return `the new pods of ${first.ref.name} have had their time to start`;
-  const mayBeTransient =
-    isRelease && suspect.verdict !== 'Likely' && nowMs < onsetMs + TRANSIENT_MS;
-  return mayBeTransient || mayBeRolloutGap(scope, onsetMs, nowMs)
-    ? 'it is clear that the symptoms outlast the rollout'
-    : undefined;
-};
-
-/**
- * Whether `rollback` can see this fault. It needs unready pods, or a symptom that the workload itself shows. It sees
- * neither bad database statements nor the outage of a Service.
- */
-const mayBeRolledBack = ({ first, suspect, context: { symptoms } }: Scope): boolean =>
-  suspect.check !== 'BadStatements' &&
-  symptoms.every(({ outage }) => !outage || concernsPods(outage)) &&
-  (first.readyReplicas < first.presentReplicas ||
-    symptoms
-      // A rollback compares old and new pods, which a queue cannot tell apart.
-      .filter(({ detector }) => detector !== BACKLOG)
-      .some((each) => subjectKey(each) === first.ref.uid && !isReportedByCallers(each)));
-
-/** Whether there is no outage, and all symptoms began later than the fault of a release usually shows. */
-const isLongAfter = ({ context: { symptoms } }: Scope, releasedMs: UnixMs): boolean =>
-  symptoms.every(
-    (each) => each.outage === undefined && beganAtMs(each) > releasedMs + BEFORE_MS.usual,
+/** Whether a container has exited three times. Beside another container, it may be waiting for that one at first. */
+const keepsCrashing = ({ containers, createdAtMs }: PodFacts): boolean =>
+  containers.some(
+    ({ restartCount, startedAtMs, lastTermination }) =>
+      restartCount + Number(startedAtMs === null) > MIN_CRASHES &&
+      (containers.length === 1 ||
+        (lastTermination?.finishedAtMs ?? 0) > createdAtMs + TRANSIENT_MS),
   );
 
 /**
- * Whether only a revert could stop a pod. While some requests still succeed, `minHealthy` forbids a rollback to stop a
- * pod of a workload with one or two replicas. A revert may request approval for that.
+ * Whether the new pods of one template all fail: they keep crashing, or they run and are overdue. With a new image,
+ * pods that are only overdue may be migrating data, and count only if no other pod serves.
  */
-const needsFewReplicas = ({ first, context }: Scope, policy: HealingPolicy): boolean =>
-  policy.spec.safety.minHealthy === DEFAULT_MIN_HEALTHY &&
-  first.desiredReplicas <= 2 &&
-  first.readyReplicas === first.desiredReplicas &&
-  unavailable(first, undefined) === 1 &&
-  context.symptoms.some(
-    (each) =>
-      each.detector === 'ErrorRate' &&
-      subjectKey(each) === first.ref.uid &&
-      (each.measures['errorShare'] ?? 0) < FAILS_ALL,
-  );
-
-/**
- * Whether the revert would only restore one template, which is left to `rollback`. The exception is a recent release
- * whose fault a rollback cannot see, or that it cannot undo.
- */
-export const isForRollback = (
-  scope: Scope,
-  { objects }: RevertProposal,
-  policy: HealingPolicy,
-): boolean => {
-  const edits = scope.changes.filter(needsUndo);
-  const changesTwin = (change: ObservedChange): boolean =>
-    [...scope.workloads].some((each) => changesWorkload(change, each) && scope.likeness(each));
-  const [only, ...others] = edits.filter((each) => !changesTwin(each));
-  if (only?.kind !== 'Template' || only.operation !== 'Updated' || others.length > 0) return false;
-  // A rollback would leave the twins, but they make an old release no likelier as the cause.
-  if (edits.some(changesTwin)) return isLongAfter(scope, only.atMs);
-  const restoresOnlyTemplate = objects.every(
-    (each) =>
-      changesWorkload(each, scope.first) && each.kinds.length === 1 && each.keptPaths.length === 0,
-  );
-  if (!restoresOnlyTemplate) return false;
-  const rollbackCanHelp =
-    mayBeRolledBack(scope) &&
-    !scope.lacksHistory() &&
-    !scope.isBehindRestart() &&
-    !needsFewReplicas(scope, policy);
-  return rollbackCanHelp || isLongAfter(scope, only.atMs);
-};
-
-const isVerdictOverdue = (scope: Scope, nowMs: UnixMs): boolean =>
-  nowMs >=
-  Math.max(lastDeployMs(scope), Math.min(...scope.context.symptoms.map(beganAtMs))) + VERDICT_MS;
-
-/** Whether the new pods fail although no image changed. A new image might be migrating data, or waiting for that. */
-const failsWithSameImages = (scope: Scope, nowMs: UnixMs): boolean => {
-  const { first, changes, suspected } = scope;
+const newPodsFail = (scope: Scope, workload: WorkloadFacts, nowMs: UnixMs): boolean => {
+  const { changes, suspected } = scope;
   const pods = scope
-    .podsOf(first)
+    .podsOf(workload)
     .map(({ facts }) => facts)
-    .filter(
-      ({ deleting, createdAtMs }) => !deleting && createdAtMs > suspected.fromMs - ROUNDING_MS,
-    );
+    .filter((pod) => !pod.deleting && pod.createdAtMs > suspected.fromMs - ROUNDING_MS);
+  const isOverdue =
+    (!changes.some(hasNewImage) || workload.readyReplicas === 0) &&
+    nowMs >= lastDeployMs(scope) + TRANSIENT_MS &&
+    servingSinceMs(scope, workload, suspected.fromMs, nowMs).includes(POD_FAILS);
   // Each template is checked by itself, because a scale-up also adds pods of the previous template.
-  const hasFailingTemplate = [
-    ...Map.groupBy(pods, ({ templateHash }) => templateHash).values(),
-  ].some(
-    (group) => group.every(({ ready }) => !ready) && group.some(({ phase }) => phase === 'Running'),
-  );
-  return (
-    !changes.some(hasNewImage) &&
-    isVerdictOverdue(scope, nowMs) &&
-    hasFailingTemplate &&
-    servingSinceMs(scope, first, suspected.fromMs, nowMs).includes(POD_FAILS)
+  return [...Map.groupBy(pods, ({ templateHash }) => templateHash).values()].some(
+    (group) =>
+      group.every(({ ready }) => !ready) &&
+      group.some((pod) => keepsCrashing(pod) || (isOverdue && pod.phase === 'Running')),
   );
 };
 
@@ -337,56 +223,96 @@ const cannotStart = ({ first, suspect, context }: Scope): boolean =>
         (each.outage?.reason === 'ImageUnavailable' && first.readyReplicas === 0)),
   );
 
-/**
- * Whether a revert is offered while an automatic rollback still waits. That rollback gives new pods minutes to start,
- * and an approver may end the wait.
- */
-export const isStalled = (scope: Scope, { mode, releaseVerdict, nowMs }: PlanInput): boolean => {
-  // A release that has no verdict yet is treated like one whose verdict is pending.
-  if (mode !== 'Auto' || (releaseVerdict ?? 'Pending') !== 'Pending') return false;
-  const hasRelease = scope.changes.some(
-    (each) => each.kind === 'Template' && changesWorkload(each, scope.first) && needsUndo(each),
+/** Whether requests still fail, or are turned away, although no new pod is starting any more. */
+const harmsUsers = (scope: Scope, nowMs: UnixMs): boolean => {
+  const settledMs = Math.max(
+    lastDeployMs(scope),
+    ...[...scope.workloads].flatMap((each) =>
+      servingSinceMs(scope, each, scope.suspected.fromMs, nowMs),
+    ),
   );
-  // Under Git a revert could open a pull request, which needs a confirmed cause.
-  const isFromGit = scope.changes.some(({ manager }) => GIT_MANAGERS.has(manager));
-  if (!hasRelease || isFromGit) return false;
-  return cannotStart(scope) || (releaseVerdict === 'Pending' && failsWithSameImages(scope, nowMs));
+  return scope.context.symptoms.some(({ symptom, outage }) => {
+    const failingMs = restsOnResponses(outage) ? nowMs : (symptom?.failingMs ?? 0);
+    return failingMs > Math.max(settledMs, symptom?.sinceMs ?? 0) + OUTLASTS_MS;
+  });
 };
 
-/**
- * Whether the verdict on the release is not worth waiting for, because no verdict would lead to a rollback. That is so,
- * for example, if a rollback would leave the changed settings in place.
- */
-export const rulesOutRollback = (
-  scope: Scope,
-  { objects }: RevertProposal,
-  nowMs: UnixMs,
-): boolean => {
-  const { first, context } = scope;
-  const alsoChangesSettings =
-    scope.sharesVariable() ||
-    (objects.some(({ object, keptPaths }) => object.kind === 'ConfigMap' || keptPaths.length > 0) &&
-      scope.changes.some((each) => changesWorkload(each, first) && needsUndo(each)));
-  // Failing requests are urgent, so any sign that a rollback will not come, or will not be enough, ends the wait.
-  const failsRequests = context.symptoms.some(({ detector }) => detector === 'ErrorRate');
-  if (failsRequests) {
-    // If only one object would go back, the wait has no limit, since a late verdict still leads to the automatic
-    // rollback.
-    const isOverdue =
-      objects.length > 1 && nowMs >= Math.min(...context.symptoms.map(beganAtMs)) + TRANSIENT_MS;
-    return alsoChangesSettings || isOverdue || scope.deploys.length > 1 || !mayBeRolledBack(scope);
-  }
-  // No requests fail, so the wait ends only for pods that keep crashing after a deploy that also changed settings.
-  const isCrashing = scope
-    .podsOf(first)
+/** New pods often fail until a Job of their revision has ended. */
+const hasRunningJob = ({ context, first, suspected, deploys }: Scope): boolean =>
+  context.state.changes.jobs
+    .in(first.ref.namespace)
     .some(
-      ({ facts }) =>
-        !facts.ready && facts.containers.some(({ restartCount }) => restartCount >= MIN_CRASHES),
+      ({ createdMs, endedMs }) =>
+        endedMs === undefined &&
+        createdMs > suspected.fromMs - JOB_LEAD_MS &&
+        createdMs < (deploys.at(-1) ?? suspected).toMs + TRANSIENT_MS,
     );
-  // A ConfigMap that is only presumed pruned may still exist, and then a rollback is enough. So the verdict gets its
-  // full time.
-  const isDue = objects.some(({ mayBePruned }) => mayBePruned)
-    ? isVerdictOverdue(scope, nowMs)
-    : nowMs >= lastDeployMs(scope) + TRANSIENT_MS;
-  return alsoChangesSettings && isCrashing && isDue;
+
+/**
+ * Whether the step asks without waiting for more evidence. One that would not ask, but act or open a pull request, goes
+ * on waiting. So does any step while a fault elsewhere may explain the failure.
+ */
+export const asksAtOnce = (scope: Scope, problem: PlanInput, step: PlanStep): boolean => {
+  const { nowMs } = problem;
+  if (actsOnGuess(problem, step) || scope.context.cause?.release?.hasOtherFault) return false;
+  if (cannotStart(scope)) return true;
+  if (hasRunningJob(scope)) return false;
+  return (
+    harmsUsers(scope, nowMs) || [...scope.workloads].some((each) => newPodsFail(scope, each, nowMs))
+  );
+};
+
+/** Whether a ConfigMap was last read before the deploy ended, so that an edit may be unknown. It is then read again. */
+const awaitsConfigMaps = (scope: Scope, nowMs: UnixMs): boolean => {
+  const { state, readConfigMaps } = scope.context;
+  const toMs = lastDeployMs(scope);
+  if (!isDeployTool(scope.suspected.manager) || nowMs >= toMs + REREAD_MS) return false;
+  const stale = [...scope.workloads].filter(({ ref }) =>
+    state.changes.configMapReads(ref).some(({ readMs }) => readMs !== null && readMs < toMs),
+  );
+  for (const { ref } of stale) readConfigMaps(ref, toMs);
+  return stale.length > 0;
+};
+
+/** Whether the verdict on the release is worth waiting for. If requests fail after more than a release, it is not. */
+const awaitsVerdict = ({ context, changes }: Scope, { releaseVerdict }: PlanInput): boolean =>
+  releaseVerdict === 'Pending' &&
+  !(
+    context.symptoms.some(({ detector }) => detector === 'ErrorRate') &&
+    changes.some((each) => needsUndo(each) && each.kind !== 'Template')
+  );
+
+/**
+ * Returns what has to happen before the undo is submitted, as a clause that follows "not undone before"; `undefined`
+ * if nothing has to.
+ */
+export const awaitedBy = (scope: Scope, problem: PlanInput, step: PlanStep): string | undefined => {
+  const { context, suspect, first } = scope;
+  const { nowMs } = problem;
+  const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
+  const isCertain = suspect.verdict === 'Certain';
+  const outlastsRollout = 'it is clear that the symptoms outlast the rollout';
+  if (awaitsConfigMaps(scope, nowMs)) return 'its ConfigMaps have been read again';
+  // A deploy that only repeats undone values cannot be a fix, so there is nothing to wait for.
+  if (isRepeat(scope)) return undefined;
+  if (mayBeFixed(scope, onsetMs, nowMs))
+    return 'it is clear that the last deploy has not fixed the fault';
+  if (!isCertain && mayBeUndone(scope, nowMs))
+    return 'it is clear that the symptoms outlast the revert of its other part';
+  if (!isCertain && mayBeRolloutGap(scope, onsetMs, nowMs)) return outlastsRollout;
+
+  if (asksAtOnce(scope, problem, step)) return undefined;
+  if (awaitsVerdict(scope, problem)) return 'its new pods have shown whether they fail';
+  const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
+  const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
+    isStarting &&
+    facts.createdAtMs < lastDeployMs(scope) + TRANSIENT_MS &&
+    nowMs < (facts.startsUntilMs ?? 0) &&
+    !(first.readyReplicas === 0 && startsBadlyWithoutClaim(facts, nowMs));
+  if (isRelease && !isCertain && scope.podsOf(first).some(isStillStarting))
+    return `the new pods of ${first.ref.name} have had their time to start`;
+  // Any rollout may drop a few requests. Only the time points to a suspect that is `Possible`.
+  const rollsOut = isRelease || scope.releases(first.ref);
+  const isWeak = suspect.verdict === 'Possible' || (!isCertain && scope.isOneTemplate());
+  return rollsOut && isWeak && nowMs < onsetMs + TRANSIENT_MS ? outlastsRollout : undefined;
 };

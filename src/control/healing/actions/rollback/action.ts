@@ -48,6 +48,7 @@ import {
 } from '../../execute/shared/suspend.ts';
 import { evict, evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
 import { onDeleteWarning } from '../undo/on-delete.ts';
+import { undo } from '../undo/propose.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
@@ -56,7 +57,6 @@ import { type RollbackParams, rollbackParams } from './params.ts';
 import { writtenPlan } from './partial.ts';
 import { leftBehind, outageRisks, preconditions } from './preconditions.ts';
 import { claims, interruption, predict, settle } from './progress.ts';
-import { proposal } from './propose.ts';
 import { tooManyInARow } from './repeated.ts';
 import { doubtAboutExits, riskOfWaiting } from './starting.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
@@ -189,7 +189,8 @@ const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Cl
  */
 export const rollback: Action<'rollback', RollbackParams> = {
   id: 'rollback',
-  ...proposal,
+  ...undo,
+  fits: 'A symptom whose root cause may be the last release, and deadlocks that the database breaks.',
   title: 'Returns a workload to the template that it had before a bad rollout.',
   params: rollbackParams,
   rbac: [

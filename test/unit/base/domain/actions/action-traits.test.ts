@@ -61,7 +61,7 @@ it('is what other code reads, instead of the name of an action', () => {
 it.each(actions)('agrees with how the planner ranks $id', ({ id, treats }) => {
   const { role } = traitsOf(id);
   expect(role === 'Trial').toBe(treats === 'Trial');
-  expect(role === 'Undo').toBe(treats === 'Release' || treats === 'Change');
+  expect(role === 'Undo').toBe(treats === 'Undo');
 });
 
 it.each(Object.entries(UNDO_OF))('has an undo that writes %s', (writes, id) => {
