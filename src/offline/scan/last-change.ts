@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
 
+import { ignoredMigrations } from '../../control/healing/actions/rollback/part.ts';
+import { possibleMigration } from '../../control/healing/actions/undo/changed-data.ts';
 import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/diagnosis/change.ts';
 import type { FaultFacts } from '../../base/domain/diagnosis/changes/facts.ts';
@@ -11,7 +13,6 @@ import { isProgramFailure } from '../../base/domain/evidence/outage.ts';
 import {
   changedChecksum,
   lastManagerOf,
-  migrationIn,
   usedBy,
 } from '../../control/healing/actions/rollback/other-half.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
@@ -104,7 +105,7 @@ const whyNoUndo = (
   const peers = pods.map(({ facts }) => facts);
   const deploy = { jobs: state.changes.jobs.in(workload.ref.namespace) };
   const undo = undoOf(plan, { nowMs, workload, peers, deploy });
-  const migration = migrationIn(plan, undo);
+  const migration = possibleMigration({ undo, ignores: ignoredMigrations(plan, { peers }) });
   return (
     startingWithData(withTimeToUpgrade(undo), nowMs) ??
     (migration &&

@@ -26,6 +26,7 @@ const installed = async ({
   sum = 'checksum/config',
   replicas = 2,
   pod,
+  program = 'web',
   mode = 'Auto',
 }: Json = {}) => {
   const stage = await RevertStage.healthy({
@@ -44,13 +45,14 @@ const installed = async ({
       Object.assign(spec, { replicas, progressDeadlineSeconds: 180 });
       spec.template.metadata.annotations = sum ? { [sum]: '1' } : {};
       const [app] = Object.assign(spec.template.spec, { volumes: [] }, pod).containers;
+      app.image = `${program}:1`;
       app.envFrom.push({ secretRef: { name: 'web' } });
       app.resources.limits.cpu = '500m';
     },
   });
   const deploy = (version: number, data?: object, memory = '256Mi'): void => {
     const template = structuredClone(stage.cluster.templateOf('web'));
-    template.spec.containers[0].image = `web:${version}`;
+    template.spec.containers[0].image = `${program}:${version}`;
     template.spec.containers[0].resources.limits.memory = memory;
     if (data && sum) template.metadata.annotations[sum] = `${version}`;
     helmApply(stage.cluster, {
@@ -238,14 +240,19 @@ describe.each([
     },
   );
 
+  const pod = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
+
   it.each([
     ['crashes after that', 170, 1],
     ['crashes soon', 25, 1],
     ['is stopped by its liveness probe', 50, 137],
     ['outlasts the deadline of its rollout', 200, 0],
-  ])('if a member converts its files, and %s', async (_, seconds, exitCode) => {
-    const pod = { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }] };
-    const { stage, deploy, run, undos } = await installed({ replicas: 1, pod });
+  ])('if a database converts its files, and %s', async (_, seconds, exitCode) => {
+    const { stage, deploy, run, undos } = await installed({
+      replicas: 1,
+      pod,
+      program: 'postgres',
+    });
     stage.startS = () => 999;
     deploy(2, data);
     await run(seconds);
@@ -253,6 +260,18 @@ describe.each([
     const [member] = stage.cluster.podsOf('web');
     await run(130, () => void (exitCode && member!.process && member!.kill('Error', exitCode)));
     expect([undos(), stage.incident.reason], stage.incident.message).toEqual([[], 'NoWayBack']);
+  });
+
+  it('until an approver agrees, if an unknown program has run on its volume', async () => {
+    const { stage, deploy, run, undos } = await installed({ replicas: 1, pod });
+    stage.cluster.configured = (spec) => ({
+      startS: 3,
+      ...(isSecond(spec) && { crashAfterS: 20 }),
+    });
+    deploy(2, data);
+    await run(400, () => stage.action?.finishedAt);
+    expect(undos(), stage.incident.message).toEqual(['Succeeded']);
+    expect(stage.records[0].spec.approvalCase.reasons).toContain('Migration');
   });
 
   it.each([

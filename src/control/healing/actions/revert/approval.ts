@@ -4,6 +4,8 @@
  * exactly like a fault, so a revert always asks, unless the step waives the reasons.
  */
 
+import { risksOf } from '../undo/risks.ts';
+import { writer } from './way-back.ts';
 import {
   because,
   type Clause,
@@ -18,9 +20,6 @@ import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.
 import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
-import { unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
-import { onDeleteWarning } from '../undo/on-delete.ts';
 import { addsSomething } from './edits.ts';
 import { exposureWarnings, settingsWarnings } from './exposure.ts';
 import { fieldsText, writtenFields } from './fields.ts';
@@ -30,7 +29,6 @@ import {
   evictsStuckPods,
   hasStartedSince,
   liveOf,
-  neededByPrevious,
   needsRestart,
   predict,
   type RevertInput,
@@ -38,7 +36,6 @@ import {
   restarts,
   workloadsOf,
 } from './pods.ts';
-import { risksOfGoingBack } from './taken-back.ts';
 
 /** `reason`: the longest text that a HealingAction stores. `fields`: the part of it that the field names always get. */
 const MAX_LENGTH = { reason: 960, fields: 200 } as const;
@@ -122,10 +119,10 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
       typeof each === 'string' ? because('PartialUndo', each) : each,
     ),
   );
-  // One warning about security is enough, so that of the proposal replaces those of `risksOfGoingBack`.
+  // One warning about security is enough, so that of the proposal replaces those of `risksOf`.
   const warnsOfSecurity = proposed.some(({ reason }) => reason === 'SecurityControl');
   const all = present([
-    ...present(risksOfGoingBack(facts)).filter(
+    ...risksOf(writer, facts).filter(
       ({ reason }) => reason !== 'SecurityControl' || !warnsOfSecurity,
     ),
     because(
@@ -140,11 +137,6 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
         (names) => `the pods of ${names} may hold data`,
       ),
     ),
-    ...workloadsOf(facts).flatMap((each) => [
-      evictsStuckPods(each) && onDeleteWarning(each),
-      because('NodeAgent', replacesPods(each) && nodeAtRisk(each)),
-      because('PreviousUnproven', unreadableDependencies(neededByPrevious(each), each)),
-    ]),
     ...editsOf(facts).flatMap((each) => settingsWarnings(each, liveOf(facts, each))),
     ...proposed,
   ]);

@@ -21,14 +21,12 @@ import type { Action, Intent } from '../../execute/action.ts';
 import {
   afterSuspension,
   applicationFor,
-  baselineMissing,
   fluxLabels,
   planSuspension,
   probeSuspend,
   type Suspendable,
   suspendIntent,
   suspendRequest,
-  suspensionChanged,
   suspensionReads,
   whyNotSuspended,
   whyUnrecognizable,
@@ -89,7 +87,7 @@ const baselineFor = (
  * Describes what to suspend. An object that the revert creates again needs no label: Flux prunes only what is in its
  * inventory, which no longer has that object.
  */
-const suspendable = (facts: RevertInput): Suspendable => {
+export const suspendable = (facts: RevertInput): Suspendable => {
   const edits = facts.params.git === 'Suspend' ? editsFromGit(facts) : [];
   const objects = edits
     .filter((each) => !isDeleted(each))
@@ -229,7 +227,7 @@ const withSuspension = ({ request, probe, ...rest }: Requests): Requests => ({
   },
 });
 
-/** Wraps the plain revert with the reads, checks and writes of a suspension. */
+/** Wraps the plain revert with the reads and writes of a suspension. */
 export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): Revert => ({
   ...plain,
   ...withSuspension(plain),
@@ -238,19 +236,6 @@ export const underGit = (plain: Revert & Required<Pick<Revert, 'withValues'>>): 
     ...plain.dependencies?.(facts),
     ...suspensionReads(suspendable(facts)),
   }),
-  preconditions: [
-    ...plain.preconditions,
-    {
-      title: 'Is what would be suspended still as it was when the revert was planned?',
-      reason: 'TargetChanged',
-      objection: (facts) => aboutObject(editsOf(facts)[0], suspensionChanged(suspendable(facts))),
-    },
-    {
-      title: 'Before a suspension: has the Incident recorded what the deploy was made from?',
-      reason: 'FactMissing',
-      objection: (facts) => aboutObject(editsOf(facts)[0], baselineMissing(suspendable(facts))),
-    },
-  ],
   suspension: (facts) => planSuspension(suspendable(facts)),
   intents: (facts) => withSuspendIntent(facts, plain.intents(facts)),
   settle: (input) => {

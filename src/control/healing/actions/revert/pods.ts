@@ -133,7 +133,7 @@ const skippedOf = (facts: RevertInput): NonNullable<Undo['skipped']> => {
   return skipped;
 };
 
-/** Describes the revert of one workload for the checks that it shares with `rollback`. */
+/** Describes the templates and pods of one workload, for the checks on data and limits. */
 export const undoOf = (facts: RevertInput): Undo => {
   const editedMs = editsOf(facts).map(({ atMs }) => atMs);
   // A deploy that has changed only a Secret has no edits.

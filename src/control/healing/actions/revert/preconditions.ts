@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The checks that must pass before a revert writes, in order. An `objection` returns why the revert is refused, or
- * `null`. The checks on whether the previous state can still run are in `way-back.ts`.
+ * The checks that only a revert has, beside those of `undo/checks.ts`. An `objection` returns why the revert is
+ * refused, or `null`. The checks on whether it can restore all that it has to are in `way-back.ts`.
  */
 
+import { checksOf } from '../undo/checks.ts';
+import { onEveryWorkload } from '../undo/writer.ts';
+import { moreThanRestart } from './only-restart.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS } from '../../../../api/revert.ts';
 import {
@@ -21,9 +24,7 @@ import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-
 import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { writeOf } from '../../diagnose/release/undo.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
-import { dataPreconditions, waitStep } from '../../execute/shared/data-safety.ts';
-import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
-import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
+import { waitStep } from '../../execute/shared/data-safety.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import { autoscalerOf, isHeld } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
@@ -33,17 +34,14 @@ import { ownedByGit, withSuspendIntent } from './git.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
-  evictsStuckPods,
   liveOf,
   type RevertInput,
-  replacesPods,
   restoresTemplate,
   scalingOf,
-  undoOf,
   workloadsOf,
 } from './pods.ts';
 import { intents, writtenObjects } from './requests.ts';
-import { onEveryWorkload, stepOfOwner, wayBack } from './way-back.ts';
+import { reach, stepOfOwner, writer } from './way-back.ts';
 
 /**
  * Matches the field managers of programs that would write their change again: generic names, the database manager
@@ -244,9 +242,7 @@ const nothingToRestore = (facts: RevertInput): string | null => {
   return `no other version is known with which ${facts.workload.ref.name} was healthy: undo the change from your own manifests`;
 };
 
-/** The first check that objects gives the refusal, with its manual step. */
-export const preconditions: readonly Precondition<RevertParams>[] = [
-  onEveryWorkload(notOverwritten),
+const plan: readonly Precondition<RevertParams>[] = [
   {
     title: 'Does an object differ from a version with which the workload was healthy?',
     reason: 'NoWayBack',
@@ -265,7 +261,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     reason: 'TargetChanged',
     objection: (facts) => changedSince(facts) ?? releasedSince(facts) ?? newSuspect(facts),
   },
-  onEveryWorkload({
+  onEveryWorkload(writer, {
     title: 'Is no other revert of these workloads open?',
     reason: 'TargetBusy',
     objection: alreadyRequested,
@@ -275,21 +271,16 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     reason: 'Protected',
     objection: onEveryObject(protectedBy),
   },
-  // These also apply to a refused revert: the command that a user gets instead would stop pods too.
-  ...dataPreconditions(
-    (facts: RevertInput) =>
-      replacesPods(facts) || evictsStuckPods(facts) || facts.revert?.refusal
-        ? withTimeToUpgrade(undoOf(facts))
-        : [],
-    undoOf,
-  ).map(onEveryWorkload),
-  onEveryWorkload({
+  onEveryWorkload(writer, {
     title: 'After a scaling to zero: has the last Job that wrote to each volume claim succeeded?',
     reason: 'NoWayBack',
     objection: halfWrittenClaim,
     manualStep: (facts) => waitStep('you have checked its data', facts),
   }),
-  ...wayBack,
+  moreThanRestart,
+];
+
+const last: readonly Precondition<RevertParams>[] = [
   {
     title: 'Is every object free of a controller that owns it or has made the change?',
     reason: 'OwnedByController',
@@ -320,7 +311,7 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
     objection: ownedByGit,
     manualStep: stepOfOwner,
   },
-  onEveryWorkload({
+  onEveryWorkload(writer, {
     title: "Would the workload's controller roll out a restored template?",
     reason: 'TargetBusy',
     objection: (facts) =>
@@ -337,3 +328,5 @@ export const preconditions: readonly Precondition<RevertParams>[] = [
       hasProblem(facts, 'Firing') ? null : 'it is not known at the moment that the failure goes on',
   },
 ];
+
+export const preconditions = checksOf(writer, { plan, reach, last });

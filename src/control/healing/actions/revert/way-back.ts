@@ -1,36 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The preconditions on whether a revert can lead back to a working state, and the manual step that a user gets if it
- * cannot. The "owner" is the tool that made the deploy, such as Helm.
+ * Describes a revert for the checks and risks of `actions/undo`, and adds the checks on whether it can restore all
+ * that it has to. The "owner" is the tool that made the deploy, such as Helm.
  */
 
+import { changedInKey, type Setting } from '../../execute/shared/deploy/settings.ts';
+import type { Part, Writer } from '../undo/writer.ts';
+import { suspendable } from './git.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
 import { MAX_REVERTED } from '../../../../base/domain/actions/revert.ts';
 import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { isDuring, isSameDeployer } from '../../../../base/domain/diagnosis/deploy.ts';
 import { FIELDS_BEHIND, sharedWaitOf } from '../../../../base/domain/diagnosis/pod-wait.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
-import { workloadText } from '../../../safety/object-names.ts';
 import { dependentsText, forwardStep } from '../../diagnose/changes/dependents.ts';
-import {
-  afterMigration,
-  undoStep,
-  undoWhole,
-  withRestart,
-} from '../../diagnose/changes/owner-command.ts';
-import { lostLimit } from '../../diagnose/release/lost-limit.ts';
+import { undoStep, undoWhole, withRestart } from '../../diagnose/changes/owner-command.ts';
 import type { Precondition } from '../../execute/action.ts';
-import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
-import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { awaitedHook, withExcuses } from '../../execute/shared/deploy/hooks.ts';
-import { migrationOf } from '../../execute/shared/deploy/migration.ts';
-import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
-import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
 import { isTemplateField } from './edits.ts';
-import { moreThanRestart } from './only-restart.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
+  evictsStuckPods,
+  replacesPods,
   liveOf,
   neededByPrevious,
   type RevertInput,
@@ -61,26 +52,9 @@ export const stepOfOwner = ({ revert, workload, deploy }: RevertInput): ManualSt
   return withRestart(undoStep(toolDeploy, workload.ref.namespace), deployed ?? []);
 };
 
-/** Makes a check of one workload cover all of them. */
-export const onEveryWorkload = ({ objection, manualStep, ...check }: Check): Check => ({
-  ...check,
-  objection: (facts) => workloadsOf(facts).flatMap((each) => objection(each) ?? [])[0] ?? null,
-  manualStep: (facts) => manualStep?.(workloadsOf(facts).find(objection) ?? facts),
-});
-
-/** Names what may have migrated data for the new version. */
-const migration = (facts: RevertInput): string | undefined => {
-  const { revert, deploy } = facts;
-  // A refused proposal has no edits, and so no templates to compare. Only a Job that the deploy is known to have run
-  // counts.
-  if (revert?.refusal) return deploy?.migration && `Job ${deploy.migration}`;
-  const undo = withExcuses(undoOf(facts), facts);
-  return migrationOf(undo) ?? upgradedMember(undo) ?? skippedUpgrade(undo);
-};
-
 /**
- * Refuses if the pods all wait for the same thing, such as a node, and the undone change does not explain that:
- * restored pods would wait too. It passes while previous pods are Ready, since those may have a fault that the revert
+ * Says that the pods all wait for the same thing, such as a node, which the undone change does not explain:
+ * restored pods would wait too. It does not apply while previous pods are Ready, since those may have a fault that the revert
  * does fix.
  */
 const unrelatedWait = (facts: RevertInput): string | null => {
@@ -94,21 +68,42 @@ const unrelatedWait = (facts: RevertInput): string | null => {
         (field) => isTemplateField(field) && FIELDS_BEHIND[wait.for].test(field.path.join()),
       ),
   );
-  return isExplained
-    ? null
-    : `${facts.revert?.summary}, but ${wait.text}, which that does not explain`;
+  return isExplained ? null : `${wait.text}, which the undone change does not explain`;
 };
 
-/**
- * Refuses if logins fail and the previous templates would use the same credentials. It passes if a ConfigMap or a
- * Service goes back, which may lead to another server or user.
- */
-const sameCredentials = (facts: RevertInput): string | null => {
+const changedInConfigMaps = (facts: RevertInput): readonly Setting[] =>
+  editsOf(facts)
+    .filter(({ object }) => object.kind === 'ConfigMap')
+    .flatMap(({ object, fields }) =>
+      fields.flatMap(({ path: [part, key = ''], changed, healthy }) =>
+        // A path is `data` or `binaryData` and a key. Under `metadata` is only kubectl's copy of the manifest.
+        part === 'metadata' ? [] : changedInKey({ configMap: object.name, key }, changed, healthy),
+      ),
+    );
+
+const partOf = (facts: RevertInput): Part => {
+  const { refusal, takesBack, helm } = facts.revert ?? {};
+  const reachesPods = replacesPods(facts) || evictsStuckPods(facts);
   const editsOnlyTemplates = editsOf(facts).every(({ kinds }) => kinds.includes('Template'));
-  if (!editsOnlyTemplates || !restoresTemplate(facts) || facts.revert?.takesBack) return null;
-  const clauses = workloadsOf(facts).map((each) => refusedLogin(undoOf(each), facts));
-  // `null` means that this workload's previous template may help, which is enough to pass.
-  return clauses.includes(null) ? null : `${workloadText(facts.workload.ref)} ${clauses[0]}`;
+  return {
+    undo: undoOf(facts),
+    reachesPods,
+    // Helm, and the command that a user gets for a refused revert, may stop any pod.
+    stops: () => reachesPods || Boolean(refusal ?? helm),
+    // Helm creates again what its upgrade has pruned.
+    needs: helm ? [] : neededByPrevious(facts),
+    changesLogin: !editsOnlyTemplates || !restoresTemplate(facts) || Boolean(takesBack ?? helm),
+  };
+};
+
+export const writer: Writer<RevertParams> = {
+  workloadsOf,
+  partOf,
+  otherSettings: changedInConfigMaps,
+  suspendable,
+  outsideCause: unrelatedWait,
+  stepOfOwner,
+  wholeDeployStep: stepOfOwner,
 };
 
 const immutableObject = (facts: RevertInput) =>
@@ -135,32 +130,8 @@ const replaceConfigMapStep = (facts: RevertInput): ManualStep => {
   };
 };
 
-/**
- * The first check that objects gives the refusal and its manual step. Migrations and dependents come first, because
- * later checks advise the deploy tool's undo, which is not safe in those two cases.
- */
-export const wayBack: readonly Check[] = [
-  onEveryWorkload({
-    title: 'Has no migration run with an image that would be replaced?',
-    reason: 'NoWayBack',
-    objection: (facts) => {
-      const migrator = migration(facts);
-      return migrator
-        ? `${facts.revert?.summary}, but ${migrator} may have migrated the data, so the previous version may not work any more: deploy a fix`
-        : null;
-    },
-    manualStep: (facts) =>
-      afterMigration(migration(facts) ?? '', stepOfOwner(facts), facts.workload.ref.namespace),
-  }),
-  {
-    title: 'Have the Jobs of the release ended or failed, and have its pods failed since?',
-    reason: 'NotCorroborated',
-    objection: (facts) => {
-      // Only the failing workload can show that it fails despite the Jobs. One that works has nothing to wait for.
-      const why = awaitedHook(undoOf(facts), facts);
-      return why && `${workloadText(facts.workload.ref)} is not reverted yet: ${why}`;
-    },
-  },
+/** Dependents come first, because the later checks advise the deploy tool's undo, which would break them. */
+export const reach: readonly Check[] = [
   {
     title: 'Has no other workload come to depend on a ConfigMap or Service that would go back?',
     reason: 'NoWayBack',
@@ -171,27 +142,6 @@ export const wayBack: readonly Check[] = [
         : null;
     },
     manualStep: (facts) => stepOfOwner(facts) ?? forwardStep(facts.revert?.dependents),
-  },
-  {
-    title: 'Is more wrong with the new pods than the loss of a raised limit?',
-    reason: 'NoWayBack',
-    objection: (facts) => {
-      const why = lostLimit(undoOf(facts));
-      return why && `${facts.revert?.summary}, but ${why}`;
-    },
-  },
-  {
-    title: 'Is more wrong with the new pods than a wait for a node or a readiness gate?',
-    reason: 'NoWayBack',
-    objection: unrelatedWait,
-  },
-  moreThanRestart,
-  onEveryWorkload(previousLimitSuffices(undoOf)),
-  {
-    title: 'If logins are refused: could what goes back change that?',
-    reason: 'NoWayBack',
-    objection: sameCredentials,
-    manualStep: stepOfOwner,
   },
   {
     title: 'Is all of the previous state known, and within what a revert may write?',
@@ -206,16 +156,6 @@ export const wayBack: readonly Check[] = [
     },
     manualStep: stepOfOwner,
   },
-  onEveryWorkload({
-    title:
-      'Does everything that only a previous template refers to still exist, or is it restored?',
-    reason: 'NoWayBack',
-    objection: (facts) => {
-      const clause = missingDependencies(neededByPrevious(facts), facts);
-      return clause && `${workloadText(facts.workload.ref)} ${clause}`;
-    },
-    manualStep: stepOfOwner,
-  }),
   {
     title: `Does it write at most ${MAX_REVERTED} objects, with the workloads that it restarts?`,
     reason: 'NoWayBack',

@@ -8,6 +8,10 @@
  * an approver is needed, and `intents` lists the writes.
  */
 
+import { risksOf } from '../undo/risks.ts';
+import { migrationLogsSince, partOf } from './part.ts';
+import { unreadLogWarning } from '../../execute/shared/deploy/migration.ts';
+import { exchangedConfigMaps } from '../../execute/shared/deploy/settings.ts';
 import {
   because,
   type Clause,
@@ -31,9 +35,7 @@ import { surroundingReads } from '../../diagnose/release/surroundings.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { stuckPods } from '../../diagnose/restart/pods.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
-import { dependencies, unreadableDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { mayBeOverwritten } from '../../execute/shared/deploy/overwritten.ts';
-import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
 import {
   handBack,
   handBackRequest,
@@ -47,25 +49,17 @@ import {
   suspensionReads,
 } from '../../execute/shared/suspend.ts';
 import { evict, evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
-import { onDeleteWarning } from '../undo/on-delete.ts';
 import { undo } from '../undo/propose.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
-import { neededByPrevious } from './other-half.ts';
 import { type RollbackParams, rollbackParams } from './params.ts';
 import { writtenPlan } from './partial.ts';
-import { leftBehind, outageRisks, preconditions } from './preconditions.ts';
+import { leftBehind, preconditions, writer } from './preconditions.ts';
 import { claims, interruption, predict, settle } from './progress.ts';
 import { tooManyInARow } from './repeated.ts';
 import { doubtAboutExits, riskOfWaiting } from './starting.ts';
 import { fluxChanges, revertPreconditions, suspendable, suspension } from './suspend.ts';
-import {
-  migrationLogsSince,
-  notesOnRelease,
-  risksOfGoingBack,
-  settingReads,
-} from './taken-back.ts';
 import { unreadConfigMaps } from './unread-config-maps.ts';
 import { verify } from './verify.ts';
 
@@ -125,21 +119,23 @@ const intents = (facts: ActionFacts<RollbackParams>): readonly Intent[] => {
 };
 
 /**
- * Says why the release may not be the cause; `null` if there is no such doubt. In mode Auto, a verdict that is
- * `Pending` or a slow start gives no doubt: a precondition waits for the evidence instead, so no approval is requested,
- * or an open request is withdrawn.
+ * Says why the release may not be the cause; `null` if there is no such doubt. A `Pending` verdict delays only the
+ * automatic rollback, so it is a doubt for a plan that asks. Once the verdict is `Cause`, such a request has no reason
+ * left and is withdrawn, and the automatic rollback follows.
  */
 const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): Clause | null => {
   const { verdict, check, text } = verdictOn(facts);
   const reason = isCompeting(check) ? 'OtherCause' : 'NoContrast';
-  if (check === 'SlowStart')
-    return because(reason, riskOfWaiting(facts) ?? (facts.needsApproval === true && text));
+  if (verdict === 'Pending') {
+    const unproven = facts.needsApproval === true && `the release is not proven bad yet: ${text}`;
+    return because(reason, riskOfWaiting(facts) ?? unproven);
+  }
   if (facts.isUnconfirmed && facts.needsApproval && facts.evidence?.deadlock === undefined)
     return because(
       reason,
       `the failure began after the release, but its root cause is not confirmed: ${text}`,
     );
-  return verdict === 'Cause' || verdict === 'Pending' ? null : { reason, text };
+  return verdict === 'Cause' ? null : { reason, text };
 };
 
 /**
@@ -166,21 +162,16 @@ const doubtAboutRule = (facts: ActionFacts<RollbackParams>): Clause | null => {
 };
 
 const risksWith = (doubt: Clause | null, facts: ActionFacts<RollbackParams>): Clauses => [
-  ...risksOfGoingBack(facts),
-  ...outageRisks(facts),
-  onDeleteWarning(facts),
+  ...risksOf(writer, facts),
+  because('Migration', unreadLogWarning(facts)),
   because('ServiceGap', interruption(facts)),
   doubt,
   because('NoContrast', doubtAboutExits(facts)),
   argoDoubt(facts),
   ...leftBehind(facts),
-  because('NodeAgent', nodeAtRisk(facts)),
   because('UnreadConfigMap', unreadConfigMaps(facts)),
-  because('PreviousUnproven', unreadableDependencies(neededByPrevious(facts), facts)),
   because('ChangeRepeated', tooManyInARow(facts)),
-  because('ChangeRepeated', mayBeOverwritten(facts)),
   because('GitConsent', parentToWeigh(suspendable(facts))),
-  ...notesOnRelease(facts),
 ];
 
 /**
@@ -213,11 +204,16 @@ export const rollback: Action<'rollback', RollbackParams> = {
     { apiGroups: [''], resources: ['pods/log'], verbs: ['get'] },
   ],
   reads,
-  dependencies: (facts) => ({
-    ...bestEffort({ ...settingReads(facts), ...surroundingReads(facts) }),
-    ...dependencies(neededByPrevious(facts), facts),
-    ...suspensionReads(suspendable(facts)),
-  }),
+  dependencies: (facts) => {
+    const part = partOf(facts);
+    // The ConfigMaps are read only to compare their settings.
+    const configMaps = dependencies(part ? exchangedConfigMaps(part.undo) : [], facts);
+    return {
+      ...bestEffort({ ...configMaps, ...surroundingReads(facts) }),
+      ...dependencies(part?.needs ?? [], facts),
+      ...suspensionReads(suspendable(facts)),
+    };
+  },
   jobs: jobsOfRelease,
   migrationLogsSince,
   claims,

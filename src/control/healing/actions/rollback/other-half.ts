@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * A rollback restores only the pod template. This file finds the "other half" of the deploy, which would stay: an
- * edited ConfigMap or Secret, another suspect object, or a migration of data.
+ * edited ConfigMap or Secret, or another suspect object.
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
@@ -14,24 +14,14 @@ import {
 } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
-import { at, textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { textAt, textsAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../../kubernetes/objects/replica-owner.ts';
 import { ownerStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import type { VerdictFacts } from '../../diagnose/release/facts.ts';
-import { couldBeCause } from '../../diagnose/release/relevance.ts';
-import {
-  planRollback,
-  type RollbackPlan,
-  skippedBy,
-  undoOf,
-} from '../../diagnose/release/revisions.ts';
-import { type Undo, writeOf } from '../../diagnose/release/undo.ts';
+import { planRollback, type RollbackPlan, skippedBy } from '../../diagnose/release/revisions.ts';
+import { writeOf } from '../../diagnose/release/undo.ts';
 import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { skippedUpgrade, upgradedMember } from '../../execute/shared/deploy/data-upgrade.ts';
-import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
-import { withExcuses } from '../../execute/shared/deploy/hooks.ts';
-import { migrationOf, skippedMigration } from '../../execute/shared/deploy/migration.ts';
 
 type Facts = Omit<VerdictFacts, 'deploy'> & Pick<ActionFacts, 'deploy'>;
 
@@ -147,56 +137,6 @@ export const stepOfOwner = (facts: Facts) => {
   // Restarts and undos with `kubectl rollout` are no deploys of the tool, so they are skipped.
   const last = releasesOf(plan, facts).find(({ manager }) => manager !== 'kubectl-rollout');
   return ownerStep(plan.holder, last?.manager ?? '');
-};
-
-const templatesOf = ({ from, to }: RollbackPlan) => ({ from: from.template, to: to.template });
-
-export const neededByPrevious = (facts: Facts) => {
-  const plan = planRollback(facts);
-  return typeof plan === 'string' ? [] : onlyOfPrevious(templatesOf(plan));
-};
-
-/**
- * Keeps only the skipped releases whose containers differ from the current ones. A revision with the same containers
- * behaves like the current release, so it needs no check of its own. For example, if the current release has never run,
- * neither has migrated anything.
- */
-const earlierReleases = (undo: Undo): Undo => ({
-  ...undo,
-  skipped: undo.skipped?.filter(({ from }) => couldBeCause(from, undo.from)) ?? [],
-});
-
-/**
- * Names what may have migrated data: a Job, an init container, or a new image that has run on a volume claim. An abort
- * is never held back by one.
- * @param hasRun whether the current release has run. If not, only the skipped releases can have migrated data.
- */
-export const migrationIn = (plan: RollbackPlan, undo: Undo, hasRun = true): string | undefined => {
-  if (plan.isAbort) return undefined;
-  const serving = undo.peers.filter(serves);
-  // While only previous pods serve, a Job or an init container does not count: a rollback then exposes the data to
-  // nothing new.
-  const onlyPreviousServe =
-    serving.length > 0 && serving.every(({ templateHash }) => templateHash === plan.to.hash);
-  if (!hasRun) {
-    const earlier = earlierReleases(undo);
-    return (onlyPreviousServe ? undefined : skippedMigration(earlier)) ?? skippedUpgrade(earlier);
-  }
-  const step = onlyPreviousServe ? undefined : migrationOf(undo);
-  return step ?? upgradedMember(undo) ?? skippedUpgrade(undo);
-};
-
-/** Names a migration after which the rollback needs approval at least. */
-export const possibleMigration = (plan: RollbackPlan, facts: ActionFacts & Facts) =>
-  at(facts.policyParams, 'afterMigration') === 'Allow'
-    ? undefined
-    : migrationIn(plan, undoOf(plan, facts), !hasNotRun(verdictOn(facts)));
-
-/** Names a migration that rules the rollback out, which a mere hook does not. */
-export const migrationBefore = (facts: ActionFacts & Facts): string | undefined => {
-  const plan = planRollback(facts);
-  if (typeof plan === 'string' || possibleMigration(plan, facts) === undefined) return undefined;
-  return migrationIn(plan, withExcuses(undoOf(plan, facts), facts), !hasNotRun(verdictOn(facts)));
 };
 
 /** Names what the rollback would leave of its deploy, and may be the cause. `isSetting`: pods read it when they start. */

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The checks that must pass before a rollback writes, in order. A check returns `null`,
+ * The checks that only a rollback has, beside those of `undo/checks.ts`. A check returns `null`,
  * or why it refuses as a clause that follows the name of the workload.
  *
  * In a `RollbackPlan`, `from` is the present revision, `to` is the revision to return to, and `holder` is the object
  * that contains the template. The "other half" is what the same deploy changed outside the template.
  */
 
+import { hasUpgrade, possibleMigration, provenMigration } from '../undo/changed-data.ts';
+import { aboutWorkload, checksOf, stoppedBy } from '../undo/checks.ts';
+import type { Writer } from '../undo/writer.ts';
+import { partOf } from './part.ts';
 import {
   because,
   type Clause,
-  type Clauses,
   named,
   note,
   present,
@@ -18,7 +21,6 @@ import {
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/cluster/marks.ts';
 import { isSuspendable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { EARLY_ALARM } from '../../../../base/domain/evidence/warm-up.ts';
-import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
 import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
@@ -26,43 +28,27 @@ import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-
 import { gitToolOf, hasApplications } from '../../../../kubernetes/objects/replica-owner.ts';
 import { trackedText } from '../../../gitops/source-text.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
-import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import { servedInstead } from '../../diagnose/release/last-healthy.ts';
-import { lostLimit } from '../../diagnose/release/lost-limit.ts';
 import { unrelatedWait } from '../../diagnose/release/not-ready.ts';
 import { afterRestart, couldBeCause } from '../../diagnose/release/relevance.ts';
 import {
   planRollback,
   type RollbackPlan,
   undoCommand,
-  undoOf,
   wasRolledBack,
 } from '../../diagnose/release/revisions.ts';
 import { heldVolume, onlyOnNewNodes } from '../../diagnose/release/surroundings.ts';
 import { whyMistimed } from '../../diagnose/release/timing.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { dataPreconditions, dataWarnings } from '../../execute/shared/data-safety.ts';
-import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { awaitedHook, hookWarning } from '../../execute/shared/deploy/hooks.ts';
-import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
-import { previousLimitSuffices } from '../../execute/shared/deploy/previous-limit.ts';
 import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
-import { baselineMissing, suspensionChanged } from '../../execute/shared/suspend.ts';
 import { holderBlocked } from './argo.ts';
 import { manualRollback } from './by-hand.ts';
 import { maskedPatch } from './masked-patch.ts';
-import {
-  leftOfDeploy,
-  migrationBefore,
-  neededByPrevious,
-  otherHalf,
-  possibleMigration,
-  stepOfOwner,
-} from './other-half.ts';
+import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
-import { dropsChecksum, halfWarning, whyNotHalf, writtenPlan } from './partial.ts';
+import { dropsChecksum, halfWarning, whyNotHalf } from './partial.ts';
 import { cameBack, isMadeByRevert, isReleasedAgain } from './repeated.ts';
 import { clearedRelease, mayBeFix, skipWarning } from './skipped.ts';
 import { mayYetStart, riskOfWaiting } from './starting.ts';
@@ -72,9 +58,6 @@ import { cannotSuspend, fluxChanges, suspendable, unrecognizable } from './suspe
 const MAX_PATCH = 8192;
 
 type Facts = ActionFacts<RollbackParams>;
-
-const aboutWorkload = ({ workload: { ref } }: Facts, clause: string | null): string | null =>
-  clause === null ? null : `${ref.kind} ${ref.namespace}/${ref.name} ${clause}`;
 
 /** Wraps a check that needs the rollback plan; it fails with the reason if there is no plan. */
 const withPlan = (check: (plan: RollbackPlan, facts: Facts) => string | null) => (facts: Facts) => {
@@ -142,25 +125,11 @@ const optedOut = ({ raw, holder, from, to, revisions }: RollbackPlan): string | 
   return isOptedOut ? `has the annotation \`${NO_ROLLBACK}\`` : null;
 };
 
-/** A rollback restores only the template, not the data or anything else that was released with it. */
+/** Warns of a changed checksum whose configuration a rollback does not restore. */
 const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
   const { from, to, isAbort } = plan;
-  if (isAbort) return null;
-  const hasRunOnClaim = facts.peers.some(
-    ({ claims, templateHash, phase }) =>
-      claims.length > 0 && templateHash === from.hash && phase !== 'Pending',
-  );
-  const slowerMs = facts.release?.slowerStartMs;
-  const slowStartNote = slowerMs
-    ? `: its pods took ${humanDuration(slowerMs)} longer to start than before, as a conversion would, so check that the previous image can still read it`
-    : '';
-  if (hasRunOnClaim)
-    return because(
-      'Migration',
-      `has persistent data that revision ${from.number} may have changed${slowStartNote}`,
-    );
   // `halfWarning` already reports what stays, so a changed checksum needs no second warning.
-  if (leftOfDeploy(plan, facts) !== undefined) return null;
+  if (isAbort || leftOfDeploy(plan, facts) !== undefined) return null;
   const checksum = Object.entries(annotationsOf(from.template)).find(
     ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
   );
@@ -211,13 +180,15 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
 const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
   const { check, text: why } = verdictOn(facts);
   if (facts.needsApproval === true || check !== 'SlowStart' || riskOfWaiting(facts)) return null;
+  const part = partOf(facts);
+  const mayHaveMigrated = part && (possibleMigration(part) || part.hasRunOnClaim);
   const obstacle =
-    missingDependencies(neededByPrevious(facts), facts) ??
+    missingDependencies(part?.needs ?? [], facts) ??
     optedOut(plan) ??
     otherHalf(plan, facts) ??
     halfWarning(plan, facts) ??
     notRestored(plan, facts)?.text ??
-    (possibleMigration(plan, facts) && 'was released with a Job that may have migrated its data');
+    (mayHaveMigrated ? 'may have migrated its data with this release' : undefined);
   const next = obstacle === undefined ? manualRollback(plan, facts.workload.ref) : `It ${obstacle}`;
   return `still serves, and is not rolled back yet: ${why}. ${next}`;
 };
@@ -242,53 +213,43 @@ const controllerObjection = ({ read }: Facts): string | null => {
     : `is controlled by ${owner.kind} ${owner.name} (${owner.apiVersion}), which would overwrite a rollback: revert the release there`;
 };
 
-const plannedUndo = (facts: Facts) => {
-  const plan = planRollback(facts);
-  return typeof plan === 'string' ? undefined : undoOf(plan, facts);
-};
-
-/** The pods that the rollback would stop. */
-const replacedPods = (facts: Facts) => {
-  const plan = writtenPlan(facts);
-  return typeof plan === 'string'
-    ? []
-    : withTimeToUpgrade(undoOf(plan, facts)).filter(
-        ({ templateHash }) => templateHash !== plan.to.hash,
-      );
-};
-
-/** Warns of what would rule the rollback out, but for a total outage or because the Job is a mere hook. */
-export const outageRisks = (facts: Facts): Clauses => {
-  const plan = planRollback(facts);
-  if (typeof plan === 'string') return [];
-  return [
-    possibleMigration(plan, facts) ? hookWarning(undoOf(plan, facts), facts) : null,
-    ...dataWarnings(replacedPods(facts), facts),
-  ];
-};
-
 /**
  * Returns the deploy tool's undo where the template alone is not enough. That command stops the same pods and undoes
  * the same release, so it is not offered where either is unsafe.
  */
 const wholeDeployStep = (facts: Facts) => {
   const plan = planRollback(facts);
-  if (typeof plan === 'string') return undefined;
+  const part = partOf(facts);
+  if (typeof plan === 'string' || part === undefined) return undefined;
   const isUnsafe =
-    optedOut(plan) || migrationBefore(facts) || startingWithData(replacedPods(facts), facts.nowMs);
+    optedOut(plan) ||
+    provenMigration(part, facts) ||
+    hasUpgrade(part) ||
+    startingWithData(stoppedBy(part), facts.nowMs);
   if (isUnsafe) return undefined;
   // The tool may have just rolled back, and a second rollback would bring the bad release again.
   if (plan.from.isReused) return undefined;
   const needsWholeDeploy =
     otherHalf(plan, facts) ??
-    refusedLogin(undoOf(plan, facts), facts) ??
-    missingDependencies(neededByPrevious(facts), facts);
+    refusedLogin(part.undo, facts) ??
+    missingDependencies(part.needs, facts);
   return needsWholeDeploy ? stepOfOwner(facts) : undefined;
 };
 
-/** The first check that objects gives the refusal, with its manual step. */
-export const preconditions: readonly Precondition<RollbackParams>[] = [
-  notOverwritten,
+export const writer: Writer<RollbackParams> = {
+  workloadsOf: (facts) => [facts],
+  partOf,
+  suspendable,
+  outsideCause: (facts) => {
+    const plan = planRollback(facts);
+    const wait = typeof plan === 'string' ? null : unrelatedWait(plan, facts);
+    return heldVolume(facts) ?? onlyOnNewNodes(facts) ?? wait;
+  },
+  stepOfOwner,
+  wholeDeployStep,
+};
+
+const onPlan: readonly Precondition<RollbackParams>[] = [
   {
     title:
       'If the diagnosis has cleared the last release: does the rollback go past an earlier one?',
@@ -348,53 +309,9 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     reason: 'NotCorroborated',
     objection: withPlan(mayBeFix),
   },
-  {
-    title:
-      'Is more wrong with the new pods than a wait for a node, a volume or a readiness gate, crashes on a new node, or the loss of a raised limit?',
-    reason: 'NoWayBack',
-    objection: withPlan((plan, facts) => {
-      const why =
-        heldVolume(facts) ??
-        onlyOnNewNodes(facts) ??
-        unrelatedWait(plan, facts) ??
-        lostLimit(undoOf(plan, facts));
-      return why && `is not rolled back, because ${why}`;
-    }),
-  },
-  ...dataPreconditions(replacedPods, plannedUndo),
-  {
-    title: 'Has no migration run with the new image, or does `afterMigration` allow the rollback?',
-    reason: 'NoWayBack',
-    objection: withPlan((_, facts) => {
-      const migrator = migrationBefore(facts);
-      return migrator
-        ? `was released with ${migrator}, which may have migrated its data, so the previous image may not work any more: deploy a fix`
-        : null;
-    }),
-    manualStep: (facts) =>
-      afterMigration(
-        migrationBefore(facts) ?? '',
-        stepOfOwner(facts),
-        facts.workload.ref.namespace,
-      ),
-  },
-  {
-    title: 'Have the Jobs of the release ended or failed, and have its pods failed since?',
-    reason: 'NotCorroborated',
-    objection: withPlan((plan, facts) => {
-      const why = possibleMigration(plan, facts) && awaitedHook(undoOf(plan, facts), facts);
-      return why ? `is not rolled back yet: ${why}` : null;
-    }),
-  },
-  previousLimitSuffices(plannedUndo),
-  {
-    title: 'If logins are refused: could the previous template change that?',
-    reason: 'NoWayBack',
-    objection: withPlan((plan, facts) =>
-      plan.isAbort ? null : refusedLogin(undoOf(plan, facts), facts),
-    ),
-    manualStep: wholeDeployStep,
-  },
+];
+
+const reach: readonly Precondition<RollbackParams>[] = [
   // These two come before the check on Git, whose refusal leads to a pull request.
   {
     title:
@@ -418,17 +335,9 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     ),
     manualStep: wholeDeployStep,
   },
-  {
-    title: 'Is what would be suspended still as it was when the rollback was planned?',
-    reason: 'TargetChanged',
-    objection: (facts) => aboutWorkload(facts, suspensionChanged(suspendable(facts))),
-  },
-  {
-    title: 'Does everything that only the previous template refers to still exist?',
-    reason: 'NoWayBack',
-    objection: (facts) => aboutWorkload(facts, missingDependencies(neededByPrevious(facts), facts)),
-    manualStep: wholeDeployStep,
-  },
+];
+
+const last: readonly Precondition<RollbackParams>[] = [
   {
     title: `Is the release free of the annotation \`${NO_ROLLBACK}\`?`,
     reason: 'NoWayBack',
@@ -453,9 +362,6 @@ export const preconditions: readonly Precondition<RollbackParams>[] = [
     reason: 'TargetChanged',
     objection: withPlan(dropsChecksum),
   },
-  {
-    title: 'Before a suspension: has the Incident recorded what the release was made from?',
-    reason: 'FactMissing',
-    objection: (facts) => aboutWorkload(facts, baselineMissing(suspendable(facts))),
-  },
 ];
+
+export const preconditions = checksOf(writer, { plan: onPlan, reach, last });

@@ -5,6 +5,7 @@
  * transient, such as a cooldown; any other refusal ends the record.
  */
 
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { type BlockReason, PASS, type Verdict } from '../../../../base/domain/actions/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
@@ -101,6 +102,7 @@ const leftMs = (state: ProtocolState, now: ClockReading): number =>
  * the request. The same span before `decideBy` counts as close to the OOM kill.
  */
 const EARLY_MS = 300_000;
+const VERDICT = { everyMs: 3_000, usualMs: 90_000, longestMs: 900_000 } as const;
 
 /** Returns whether the reason to ask may soon go away, so that the guards should run more often. */
 const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean => {
@@ -112,6 +114,21 @@ const mayBecomeAutomatic = (state: ProtocolState, now: ClockReading): boolean =>
   const asksForException = spec.exceptions !== undefined;
   if (asksForException && isKillNear) return true;
   return isDoubtedRestart(state.record) || (spec.approvalReason !== undefined && isEarly);
+};
+
+/**
+ * Returns the time between two evaluations of an unanswered request. A rollback that only lacks its verdict holds up
+ * the automatic one. That verdict is usually due within `VERDICT.usualMs`, but may await `startupGrace`.
+ */
+const pollEveryMs = (state: ProtocolState, now: ClockReading): number => {
+  const { spec, metadata } = state.record;
+  const ageMs = since(state, metadata.creationTimestamp, now);
+  const awaitsVerdict =
+    restoresTemplate(actionIdOf(state.record)) &&
+    spec.approvalCase?.reasons.join() === 'NoContrast';
+  if (awaitsVerdict && ageMs < VERDICT.usualMs) return VERDICT.everyMs;
+  const mayChange = mayBecomeAutomatic(state, now) || (awaitsVerdict && ageMs < VERDICT.longestMs);
+  return mayChange ? RETRY_EVERY_MS : POLL_EVERY_MS;
 };
 
 /**
@@ -312,6 +329,6 @@ export const keepAwaiting = (
   }
   // The status is up to date. Poll slowly if only an approver can change anything, since an approval ends the wait.
   const isAsking = answer.kind === 'nothing' && answer.canBeApproved;
-  const everyMs = isAsking && !mayBecomeAutomatic(state, now) ? POLL_EVERY_MS : RETRY_EVERY_MS;
+  const everyMs = isAsking ? pollEveryMs(state, now) : RETRY_EVERY_MS;
   return waitFor(next, Math.min(everyMs, leftMs(state, now)), 'approvals');
 };

@@ -2,7 +2,7 @@
 /**
  * Finds pods whose new image may have converted their data. A new version of a database converts its files when it
  * first starts, and the previous version cannot read them after that. Kubernetes shows neither, so any new image that
- * runs on the pod's own volume claim is taken to do so. Such a pod is called a "member".
+ * runs on the pod's own volume claim may have done so. Such a pod is called a "member".
  */
 
 import { isNotReadyYet, type PodFacts } from '../../../../../base/domain/actions/healing.ts';
@@ -98,39 +98,60 @@ const hasWorked = (pod: PodFacts, spec: unknown, { nowMs, release }: Undo): bool
   return hasRun || hasStartupProbe || Boolean(at(spec, 'readinessProbe'));
 };
 
+/** The images of databases and brokers that are known to convert their files, such as `bitnami/postgresql:17`. */
+const DATABASE_IMAGE =
+  /(?:^|\/)(?:postgres|postgis|timescale|pgvector|spilo|mysql|mariadb|percona|mssql|mongo|redis|valkey|keydb|dragonfly|etcd|zookeeper|(?:cp-)?kafka|redpanda|rabbitmq|elasticsearch|opensearch|solr|clickhouse|cassandra|scylla|cockroach|couch|influxdb|neo4j)/;
+
+const isDatabase = (container: unknown): boolean => DATABASE_IMAGE.test(textAt(container, 'image'));
+
+/** A new image that has worked on a member's data. */
+export interface Upgrade {
+  /** Names the image in a message. */
+  readonly by: string;
+  /** It is a known database, or an init container is named for the upgrade. Otherwise the conversion is a guess. */
+  readonly isKnown: boolean;
+  /** It belongs to a template between the previous and the present one. */
+  readonly isSkipped?: true;
+}
+
 /**
- * Names a pod whose new image has worked on its data. If a new init container is named for an upgrade, it is enough
- * that the pod has left the phase Pending, since that container has then finished.
+ * Lists the pods whose new image has worked on their data. If a new init container is named for an upgrade, it is
+ * enough that the pod has left the phase Pending, since that container has then finished.
  */
-export const upgradedMember = (undo: Undo): string | undefined => {
-  const writers = newWriters(undo, 'containers');
+const upgradedMembers = (undo: Undo): readonly Upgrade[] => {
   const hasUpgradeInitContainer = newWriters(undo, 'initContainers').some((each) =>
     /upgrad|convert/.test(textAt(each, 'name')),
   );
-  const member = withTimeToUpgrade(undo)
+  return withTimeToUpgrade(undo)
     .filter((pod) => pod.phase !== 'Pending' && isNewMember(pod, undo))
-    .find((pod) => hasUpgradeInitContainer || writers.some((spec) => hasWorked(pod, spec, undo)));
-  return member && `the new image of pod ${member.name}`;
+    .flatMap((pod) => {
+      const worked = newWriters(undo, 'containers').filter((spec) => hasWorked(pod, spec, undo));
+      if (worked.length === 0 && !hasUpgradeInitContainer) return [];
+      const isKnown = hasUpgradeInitContainer || worked.some(isDatabase);
+      return { by: `the new image of pod ${pod.name}`, isKnown };
+    });
 };
 
-/**
- * Like `upgradedMember`, for the templates between the previous and the present one. Once a member has been replaced,
- * nothing shows what its image did, so an image that was deployed for long enough counts.
- */
-export const skippedUpgrade = (undo: Undo): string | undefined =>
-  undo.skipped
-    ?.map(({ from, fromMs, untilMs }) => {
-      // The undo as if the skipped template were the present one, and all pods created since `ms` had it.
-      const undoSince = (ms: number): Undo => ({
-        ...undo,
-        from,
-        isNew: ({ createdAtMs }) => createdAtMs > ms - ROUNDING_MS,
-      });
-      const [writer] = newWriters(undoSince(fromMs), 'containers');
-      const isReplaced = undo.peers.some((pod) => isNewMember(pod, undoSince(untilMs)));
-      if (!isReplaced) return upgradedMember(undoSince(fromMs));
-      return writer !== undefined && untilMs - fromMs >= MIN_UPGRADE_MS
-        ? `image ${textAt(writer, 'image')}`
-        : undefined;
-    })
-    .find(Boolean);
+/** Once a member has been replaced, nothing shows what its image did, so one that was deployed for long enough counts. */
+const skippedUpgrades = (undo: Undo): readonly Upgrade[] =>
+  (undo.skipped ?? []).flatMap(({ from, fromMs, untilMs }) => {
+    // The undo as if the skipped template were the present one, and all pods created since `ms` had it.
+    const undoSince = (ms: number): Undo => ({
+      ...undo,
+      from,
+      isNew: ({ createdAtMs }) => createdAtMs > ms - ROUNDING_MS,
+    });
+    const isReplaced = undo.peers.some((pod) => isNewMember(pod, undoSince(untilMs)));
+    if (!isReplaced) return upgradedMembers(undoSince(fromMs));
+    if (untilMs - fromMs < MIN_UPGRADE_MS) return [];
+    return newWriters(undoSince(fromMs), 'containers').map((each) => ({
+      by: `image ${textAt(each, 'image')}`,
+      isKnown: isDatabase(each),
+    }));
+  });
+
+/** Lists the upgrades of all releases that an undo takes back. */
+export const upgradesIn = (undo: Undo): readonly Upgrade[] => [
+  ...upgradedMembers(undo),
+  ...skippedUpgrades(undo).map((each) => ({ ...each, isSkipped: true as const })),
+];

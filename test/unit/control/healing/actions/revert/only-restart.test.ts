@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
 import type { RevertInput } from '../../../../../../src/control/healing/actions/revert/pods.ts';
-import { wayBack } from '../../../../../../src/control/healing/actions/revert/way-back.ts';
+import { moreThanRestart } from '../../../../../../src/control/healing/actions/revert/only-restart.ts';
 import { actFacts } from '../../../safety/valid-input.ts';
 
 const app = { name: 'app', image: 'web:1' };
@@ -49,7 +49,7 @@ it.each<[string, Deploy, boolean]>([
     read: { workload: { spec: { template } } },
     revert: { edits: [edit], live: [] },
   } as unknown as RevertInput;
-  const refusal = wayBack.find(({ objection }) => objection(facts) !== null);
+  const refusal = moreThanRestart.objection(facts) === null ? undefined : moreThanRestart;
   expect(refusal?.reason).toBe(isRefused ? 'NoWayBack' : undefined);
   if (isRefused) expect(refusal?.manualStep?.(facts)?.purpose).toContain('uploads');
 });

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { askedText } from '../why-ask.ts';
 import { expect, it } from 'vitest';
-import { clausesText } from '../../../../../../src/base/domain/actions/approval-case.ts';
 import {
   leftBehind,
   preconditions,
@@ -102,6 +103,8 @@ it.each([
     const usual = released();
     for (const { spec } of Object(usual.read).revisions)
       Object.assign(spec.template.spec.containers[0], { name: 'db', readinessProbe: {} });
+    for (const [index, { spec }] of Object(usual.read).revisions.entries())
+      spec.template.spec.containers[0].image = `postgres:${16 + index}`;
     const containers = [
       { ...usual.target.containers[0]!, name: 'db', startedAtMs: atMs, restartCount: 0, ...run },
     ];
@@ -125,9 +128,12 @@ it('warns an approver of a start on data that was slower than before', () => {
   const { release, target, ...rest } = released();
   const peers = [{ ...target, templateHash: 'two', claims: ['data'] }];
   expect(
-    clausesText(
-      leftBehind({ ...rest, target, peers, release: { ...release!, slowerStartMs: 180_000 } }),
-    ),
+    askedText(rollback, {
+      ...rest,
+      target,
+      peers,
+      release: { ...release!, slowerStartMs: 180_000 },
+    }),
   ).toContain('3m');
 });
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { partOf } from '../../../../../../src/control/healing/actions/rollback/part.ts';
+import { provenMigration } from '../../../../../../src/control/healing/actions/undo/changed-data.ts';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
-import { migrationBefore } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
 import { askedText } from '../why-ask.ts';
 import { asRollout, failing, objectionTo, released } from './released.ts';
 
@@ -80,8 +81,11 @@ it.each([
   expect(objectionTo({ ...facts, peers, evidence, release: undefined }) !== '').toBe(waits);
 });
 
-it('takes the data of a replaced member for converted by the image in between', () => {
-  const facts = since(10, ['one', 900], ['two', 10], ['typo', 2]);
+it.each([
+  ['postgres:18', true],
+  ['two', false],
+])('a replaced member has had the image %s in between, which refuses: %s', (image, isRefused) => {
+  const facts = since(10, ['one', 900], [image, 10], ['typo', 2]);
   const member = {
     ...facts.target,
     templateHash: 'typo',
@@ -91,7 +95,9 @@ it('takes the data of a replaced member for converted by the image in between', 
     claims: ['data'],
     writableVolume: 'data',
   };
-  expect(migrationBefore({ ...facts, peers: [member] })).toBe('image two');
+  const withMember = { ...facts, peers: [member] };
+  expect(provenMigration(partOf(withMember)!, withMember) !== undefined).toBe(isRefused);
+  expect(askedText(rollback, withMember)).toContain(`image ${image}`);
 });
 
 // As in kubernetes/website#6921, where a second `rollout undo` brings the bad release back.
