@@ -398,6 +398,7 @@ const runRounds = async (
   void addresses.start();
   parts.log.info('all watches are established');
   const { state } = access.watches;
+  parts.polling.onChanges = (changes) => state.changes.seePolled(changes);
   while (!signal.aborted) {
     const round = loop.round();
     // The first round has sent the pods and the bindings before it waits for anything.

@@ -51,7 +51,7 @@ export interface Surroundings {
     readonly server: Pick<Cluster['server'], 'all'>;
   };
   readonly port: ClusterPort;
-  readonly scrapes: Scrapes | null;
+  readonly scrapes: Pick<Scrapes, 'prometheus' | 'matchLabels' | 'trustedNamespaces'> | null;
   readonly notifier: Notifier;
   readonly git?: GitHosts | undefined;
   /** Hears of errors that it logs, and of telemetry that it refuses. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Polls all sources, each at its own pace, so that a slow query of histograms delays no memory sample. */
 
+import type { ObservedChange } from '../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { PrometheusStatus, SourceReading } from '../../base/domain/telemetry/polled.ts';
 import { proxyExporter } from '../../base/domain/telemetry/proxy-exporters.ts';
@@ -10,6 +11,7 @@ import { bucketsPart, PART, surveysOf } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
 import { QueueReader } from './queue-reader.ts';
 import { RowMeter } from './row-meter.ts';
+import { SecretReader } from './secret-reader.ts';
 import { isProxySource, type SeriesFilter, type Source } from './source.ts';
 import { SourceReader } from './source-reader.ts';
 import { sourcesWith } from './sources.ts';
@@ -26,7 +28,7 @@ const NOT_READ: SourceReading = {
   untrusted: [],
 };
 
-type Task = SourceReader | 'survey' | 'queues';
+type Task = SourceReader | 'survey' | 'queues' | 'secrets';
 
 export class PrometheusPoller {
   readonly #api: RowMeter;
@@ -35,6 +37,7 @@ export class PrometheusPoller {
   readonly #sources: readonly Source[];
   readonly #readers: readonly SourceReader[];
   readonly #queues: QueueReader;
+  readonly #secrets: SecretReader;
   readonly #readings = new Map<string, SourceReading>();
   readonly #running = new Set<Task>();
   readonly #between = new Map<SourceReader, Promise<void>>();
@@ -51,6 +54,7 @@ export class PrometheusPoller {
     this.#sources = sourcesWith(filter.declaredMetrics);
     this.#readers = this.#sources.map((source) => new SourceReader(source, this.#api, filter));
     this.#queues = new QueueReader(this.#api, filter);
+    this.#secrets = new SecretReader(this.#api, filter);
   }
 
   /** Reads what is new in some namespaces. What an earlier call is still reading is skipped. */
@@ -108,6 +112,18 @@ export class PrometheusPoller {
       readings = await this.#queues.read(queues, nowMs - SETTLE_MS);
     });
     return readings;
+  }
+
+  /** Reads Helm's revisions and the changes of Secrets. Returns none while an earlier call is still reading. */
+  async pollSecrets(
+    namespaces: readonly string[],
+    nowMs: UnixMs,
+  ): Promise<readonly ObservedChange[]> {
+    let changes: readonly ObservedChange[] = [];
+    await this.#once('secrets', async () => {
+      changes = await this.#secrets.read(namespaces, nowMs - SETTLE_MS);
+    });
+    return changes;
   }
 
   /** What was found, and what went wrong. */

@@ -4,6 +4,7 @@
  * copied between replicas.
  */
 import { MessageChannel, Worker } from 'node:worker_threads';
+import type { ObservedChange } from '../../base/domain/diagnosis/change.ts';
 import type { Clock } from '../../base/domain/runtime/clock.ts';
 import {
   AFTER_DEPLOY_MS,
@@ -59,6 +60,8 @@ const dataOf = (config: Config): PollingWorkerData => ({
 
 /** Without an address it starts no thread. */
 export class PollingHost {
+  /** Takes Helm's revisions and the changes of Secrets. */
+  onChanges = (_changes: readonly ObservedChange[]): void => undefined;
   readonly #parts: PollingParts;
   readonly #thread: SupervisedThread<PollingCommand, PollingReport> | null;
   readonly #unknown: PollingStatus;
@@ -184,6 +187,7 @@ export class PollingHost {
     const { analysis, clock, log } = this.#parts;
     if (report.kind === 'history' || report.kind === 'no-history') this.#isReadingHistory = false;
     if (report.kind === 'status') this.#take(report.status);
+    else if (report.kind === 'changes') this.onChanges(report.changes);
     else if (report.kind === 'no-history') {
       const { workload: entity, error } = report;
       log.warn('cannot read the history of a workload from Prometheus; it is tried again later', {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The messages between the main thread and the polling worker. Its port to the analysis is like the receiver's. */
 import type { MessagePort } from 'node:worker_threads';
+import type { ObservedChange } from '../../base/domain/diagnosis/change.ts';
 import type {
   AlertReading,
   HistoryRequest,
@@ -25,7 +26,7 @@ export interface PollingWorkerData {
 export type PollingCommand =
   /** Replaces the namespaces that are read. */
   | { readonly kind: 'namespaces'; readonly namespaces: readonly string[] }
-  /** These namespaces have just had a deploy, so the proxies are read once more. */
+  /** These namespaces have just had a deploy, so the proxies and the Secrets' series are read once more. */
   | { readonly kind: 'deployed'; readonly namespaces: readonly string[] }
   /** Answered with `queue-readings`. */
   | { readonly kind: 'queues'; readonly queues: readonly WatchedQueue[] }
@@ -41,6 +42,7 @@ export type PollingReport =
   | { readonly kind: 'status'; readonly status: Partial<PollingStatus> }
   | { readonly kind: 'queue-readings'; readonly readings: readonly QueueReading[] }
   | { readonly kind: 'backend-counts'; readonly counts: readonly BackendCounts[] }
+  | { readonly kind: 'changes'; readonly changes: readonly ObservedChange[] }
   | { readonly kind: 'alerts'; readonly reading: AlertReading }
   | { readonly kind: 'history'; readonly workloadUid: string; readonly history: WorkloadHistory }
   | { readonly kind: 'no-history'; readonly workload: string; readonly error: string };

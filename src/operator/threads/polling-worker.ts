@@ -71,8 +71,19 @@ const refreshProposals = async (): Promise<void> => {
   proposals.found = await readProposals(archive, namespaces, prometheus, systemClock.wallMs());
 };
 
+const pollSecrets = async (of: readonly string[]): Promise<void> => {
+  const changes = (await poller?.pollSecrets(of, systemClock.wallMs())) ?? [];
+  if (changes.length > 0) report({ kind: 'changes', changes });
+};
+
+const pollAfterDeploy = (deployed: readonly string[]): void => {
+  void poller?.pollRequests(deployed, systemClock.wallMs());
+  void pollSecrets(deployed);
+};
+
 const pollMetrics = async (from: PrometheusPoller): Promise<void> => {
   void refreshBuild();
+  void pollSecrets(namespaces);
   await from.poll(namespaces, systemClock.wallMs());
   const [{ build }, status] = [store, from.status()];
   if (problemOf(status) === null) void refreshProposals();
@@ -127,8 +138,7 @@ const sendHistory = async (api: HttpApi, request: HistoryRequest): Promise<void>
 port.on('message', (command: PollingCommand) => {
   if (command.kind === 'analysis') link.attach(command.port);
   else if (command.kind === 'namespaces') namespaces = command.namespaces;
-  else if (command.kind === 'deployed')
-    void poller?.pollRequests(command.namespaces, systemClock.wallMs());
+  else if (command.kind === 'deployed') pollAfterDeploy(command.namespaces);
   else if (command.kind === 'backends') surge?.want(command.backends);
   else if (command.kind === 'queues')
     void poller

@@ -14,7 +14,8 @@ import { exportJobOf } from '../../../src/ingestion/prometheus/otlp-form.ts';
 import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
 import { TRUSTED_NAMESPACES } from '../../../src/ingestion/prometheus/settings.ts';
 import type { SeriesFilter } from '../../../src/ingestion/prometheus/source.ts';
-import { type Changes, justDeployed } from '../../../src/kubernetes/cache/changes/just-deployed.ts';
+import type { ChangeLog } from '../../../src/kubernetes/cache/changes/change-log.ts';
+import { justDeployed } from '../../../src/kubernetes/cache/changes/just-deployed.ts';
 
 /** The parts of one run of the operator. What is optional has the default of its flag. */
 export interface PollingParts extends Partial<SeriesFilter> {
@@ -26,7 +27,7 @@ export interface PollingParts extends Partial<SeriesFilter> {
   readonly namespaces: () => readonly string[];
   readonly intervalMs?: number;
   /** Missing: nothing is ever deployed. */
-  readonly changes?: Changes;
+  readonly changes?: ChangeLog;
 }
 
 /** The real poller. A restarted operator needs a new one. */
@@ -50,6 +51,7 @@ export const connectPolling = (parts: PollingParts): Polling => {
   const poller = new PrometheusPoller(prometheus, filter, async (request) => read.push(request));
   let [dueMs, deploysDueMs] = [clock.wallMs(), 0];
   const poll = async (namespaces: readonly string[], nowMs: number): Promise<void> => {
+    parts.changes?.seePolled(await poller.pollSecrets(namespaces, nowMs));
     await poller.poll(namespaces, nowMs);
     const { queues } = engine.query({ kind: 'wanted-queues' });
     if (queues.length > 0)
@@ -63,7 +65,9 @@ export const connectPolling = (parts: PollingParts): Polling => {
       await poll(namespaces(), nowMs);
     } else if (parts.changes && pollsAfterDeploys(intervalMs) && nowMs >= deploysDueMs) {
       deploysDueMs = nowMs + AFTER_DEPLOY_MS;
-      await poller.pollRequests(justDeployed(parts.changes, namespaces(), nowMs), nowMs);
+      const deployed = justDeployed(parts.changes, namespaces(), nowMs);
+      parts.changes.seePolled(await poller.pollSecrets(deployed, nowMs));
+      await poller.pollRequests(deployed, nowMs);
     }
     // Which source answers first is chance. Here it would depend on the series of a neighbor, so the order is fixed.
     for (const request of read.splice(0).sort((a, b) => sourceOf(a).localeCompare(sourceOf(b))))

@@ -128,12 +128,24 @@ const binary = (storage: Storage, { name, args: [a, b], grouping }: Call): Query
   };
 };
 
+const above = (storage: Storage, { args: [a, b] }: Call): Query => {
+  const [left, right] = [compile(storage, a), b?.kind === 'literal' ? null : compile(storage, b)];
+  return (atMs) => {
+    const bounds = right?.(atMs);
+    const boundOf = (labels: Labels) => (bounds ? bounds.get(labels) : Number(literal(b)));
+    return new Map([...left(atMs)].filter(([labels, value]) => value > (boundOf(labels) ?? value)));
+  };
+};
+
 const FUNCTIONS: Readonly<Record<string, (storage: Storage, call: Call) => Query>> = {
   or: binary,
   and: binary,
   unless: binary,
   '*': binary,
   '/': binary,
+  '>': above,
+  min_over_time: (storage, { args }) =>
+    selecting(storage, args[0], (series, atMs, windowMs) => series.minAt(atMs, windowMs)),
   timestamp: (storage, { args }) =>
     selecting(storage, args[0], (series, atMs) => series.timestampAt(atMs)),
   increase: (storage, { args }) =>
@@ -150,11 +162,13 @@ const FUNCTIONS: Readonly<Record<string, (storage: Storage, call: Call) => Query
     return folding(compile(storage, inner), replaced, (_, value) => value);
   },
   topk: (storage, { args, grouping }) => {
-    if (grouping !== null) throw new Error('PromQL: topk with a grouping is not modeled');
     const [most, inner] = [Number(literal(args[0])), compile(storage, args[1])];
+    const keyOf = grouper(storage, grouping ?? { labels: [], isWithout: false });
     return (atMs) => {
       const all = inner(atMs);
-      return all.size <= most ? all : new Map([...all].sort((a, b) => b[1] - a[1]).slice(0, most));
+      if (all.size <= most) return all;
+      const groups = [...Map.groupBy(all, ([labels]) => keyOf(labels)).values()];
+      return new Map(groups.flatMap((each) => each.sort((a, b) => b[1] - a[1]).slice(0, most)));
     };
   },
   histogram_quantile: (storage, { args }) => {

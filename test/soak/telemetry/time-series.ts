@@ -68,11 +68,21 @@ export class TimeSeries {
 
   /** PromQL's `resets`; `NaN`: the window has no sample. */
   resetsAt(atMs: UnixMs, windowMs: number): number {
-    const values = this.#values
-      .slice(this.#indexAt(atMs - windowMs - 1) + 1, this.#indexAt(atMs) + 1)
-      .filter((value) => !Number.isNaN(value));
+    const values = this.#valuesIn(atMs, windowMs);
     if (values.length === 0) return Number.NaN;
     return values.filter((value, at) => value < (values[at - 1] ?? value)).length;
+  }
+
+  /** PromQL's `min_over_time`; `NaN`: the window has no sample. */
+  minAt(atMs: UnixMs, windowMs: number): number {
+    const values = this.#valuesIn(atMs, windowMs);
+    return values.length === 0 ? Number.NaN : Math.min(...values);
+  }
+
+  #valuesIn(atMs: UnixMs, windowMs: number): readonly number[] {
+    return this.#values
+      .slice(this.#indexAt(atMs - windowMs - 1) + 1, this.#indexAt(atMs) + 1)
+      .filter((value) => !Number.isNaN(value));
   }
 
   /** The index of the last sample up to a time, or -1. */

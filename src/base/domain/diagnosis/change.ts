@@ -80,6 +80,10 @@ export interface ObservedChange {
   readonly overwritesMs?: UnixMs;
   /** For a Node: it belongs to the control plane. */
   readonly isControlPlane?: boolean;
+  /** For a Release: every later revision up to this time is known. */
+  readonly knownUntilMs?: UnixMs;
+  /** For a Secret: other objects got new labels or annotations at that time, and it may have got nothing else. */
+  readonly mayBeUnchanged?: boolean;
 }
 
 /** A change as it has reached one workload. */
@@ -100,8 +104,11 @@ export const isHomeostatChange = ({ manager }: ObservedChange): boolean =>
 export const isDeploy = (change: ObservedChange): boolean =>
   !isHomeostatChange(change) &&
   isEdit(change) &&
-  change.kind !== 'Node' &&
-  change.kind !== 'Replicas';
+  !['Node', 'Replicas', 'Autoscaler'].includes(change.kind);
+
+/** Returns whether only labels or annotations of an object have changed. Many charts put a commit or a date there. */
+export const isMetadataOnly = ({ fields }: ObservedChange): boolean =>
+  fields.length > 0 && fields.every(({ path }) => path.startsWith('metadata.'));
 
 /** Returns whether an existing object has changed, or may have. Creating an object, or an identical copy, is no edit. */
 export const isEdit = ({ operation, fields }: ObservedChange): boolean =>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Groups changes into deploys. A deploy is what one Helm release, Kustomization, Application or `kubectl apply` changed
- * together in a namespace. Kubernetes does not record that, so it is inferred from field managers, labels and times.
+ * together in a namespace. Unless Helm's revisions are known, that is inferred from field managers, labels and times.
  */
 import type { UnixMs } from '../runtime/clock.ts';
 import {
@@ -68,6 +68,10 @@ const idOf = ({ kind, namespace, name }: Origin): string => `${kind} ${namespace
 const mayShareOrigin = ({ origin: a }: Deployer, { origin: b }: Deployer): boolean =>
   a === undefined || b === undefined || idOf(a) === idOf(b);
 
+/** Returns whether the labels of an object name the release of a `Release`. */
+export const isOfRelease = (object: Pick<Deployer, 'origin'>, release: Deployer): boolean =>
+  object.origin !== undefined && mayShareOrigin(object, release);
+
 export const isSameDeployer = (a: Deployer, b: Deployer): boolean =>
   a.manager === b.manager && isDeployTool(a.manager) && mayShareOrigin(a, b);
 
@@ -115,12 +119,13 @@ const joinParts = (
     const last = deploys[index];
     const continues =
       last !== undefined &&
+      !part.changes.some(({ kind }) => kind === 'Release') &&
       part.fromMs - last.toMs <= maxPauseMs(last, part) &&
       !writeSameObject(last, part);
     if (continues)
       deploys[index] = {
         ...last,
-        origin: last.origin ?? part.origin,
+        origin: last.origin?.chart ? last.origin : (part.origin ?? last.origin),
         toMs: part.toMs,
         changes: [...last.changes, ...part.changes],
       };
@@ -135,22 +140,51 @@ export const alone = (change: ObservedChange): Deploy => {
   return { manager, origin, fromMs: atMs, toMs: atMs, changes: [change] };
 };
 
+/** The clock of the API server, which dates a revision, may be ahead of the one that dates a write. */
+const SKEW_MS = 2_000;
+
+/** Returns one part for each Helm revision, with the writes that it is known to have made, and one for each other write. */
+const partsOf = (writes: readonly ObservedChange[]): readonly Deploy[] => {
+  const releases = writes.filter(({ kind }) => kind === 'Release');
+  const byRevision = Map.groupBy(writes, (write) => {
+    if (write.kind === 'Release') return write;
+    const release = releases.findLast(
+      (each) => isOfRelease(write, each) && each.atMs <= write.atMs + SKEW_MS,
+    );
+    // A later write may belong to a revision that has not been scraped yet.
+    return release && write.atMs <= (release.knownUntilMs ?? release.atMs) ? release : write;
+  });
+  return [...byRevision].map(([first, changes]) => ({
+    // The objects have the real field manager, and the chart.
+    ...alone(changes.find(({ kind }) => kind !== 'Release' && kind !== 'Secret') ?? first),
+    fromMs: Math.min(...changes.map(({ atMs }) => atMs)),
+    toMs: Math.max(...changes.map(({ atMs }) => atMs)),
+    changes,
+  }));
+};
+
 /** Groups the changes of a namespace into deploys, the oldest first. An edit by hand belongs to no deploy. */
 export const deploysIn = (
   changes: readonly ObservedChange[],
   history?: ServingHistory,
 ): readonly Deploy[] => {
   const sorted = changes.toSorted((a, b) => a.atMs - b.atMs);
-  const writes = sorted.filter(
-    (change) => isDeployTool(change.manager) && !isHomeostatChange(change),
-  );
+  // A Secret has an origin only if it belongs to a revision.
+  const isWrite = (change: ObservedChange): boolean =>
+    change.kind === 'Secret'
+      ? change.origin !== undefined
+      : isDeployTool(change.manager) && !isHomeostatChange(change);
   // A wave is a run of writes with hardly a pause between them.
-  const waves = joinParts(writes.map(alone), () => DEPLOY_MS.usual);
+  const waves = joinParts(partsOf(sorted.filter(isWrite)), () => DEPLOY_MS.usual);
 
   // Waves that follow each other slowly may still be one deploy, unless all its edits had already proved healthy.
-  const hasEndedBefore = (earlier: Deploy, { fromMs }: Deploy): boolean =>
-    earlier.changes.some(isEdit) &&
-    earlier.changes.filter(isEdit).every((edit) => history?.hasServed(edit, fromMs));
+  const hasEndedBefore = (earlier: Deploy, { fromMs }: Deploy): boolean => {
+    const edits = earlier.changes.filter(isEdit);
+    // No history is kept of these.
+    const isOver = (edit: ObservedChange) =>
+      edit.kind === 'Release' || edit.kind === 'Secret' || history?.hasServed(edit, fromMs);
+    return edits.length > 0 && edits.every(isOver);
+  };
   const deploys = joinParts(waves, (earlier, later) => {
     // A pause of 0 keeps the waves apart. Only labels that name the release show that two waves belong together, and a
     // Kustomization never pauses, because it has no hooks or waves.
@@ -160,7 +194,7 @@ export const deploysIn = (
 
   // Kubernetes does not record who deletes an object or a field, so such a change joins the deploy of its time.
   const withoutManager = Map.groupBy(
-    sorted.filter(({ manager, kind }) => manager === '' && kind !== 'Flag'),
+    sorted.filter((each) => each.manager === '' && each.kind !== 'Flag' && !isWrite(each)),
     (change) =>
       deploys.findLast((deploy) => isDuring(change, deploy) && mayShareOrigin(deploy, change)),
   );

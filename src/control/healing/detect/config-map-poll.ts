@@ -82,8 +82,10 @@ export class ConfigMapPoll {
     // Workloads that no policy selects are followed too. The config of a feature flag server, for example, can break
     // other workloads while the server shows no fault itself.
     const allowed = [...namespaces].filter((each) => this.#mayPoll(each));
-    for (const { ref } of allowed.flatMap((each) => state.workloads(each)))
-      if (this.#follow(ref).length > 0) state.changes.followStarts(ref);
+    for (const { ref } of allowed.flatMap((each) => state.workloads(each))) {
+      this.#follow(ref);
+      state.changes.followStarts(ref);
+    }
     const due = this.#prune(nowMs)
       .filter(
         ({ namespace, readMs }) => nowMs - readMs >= USUAL.intervalMs && this.#mayPoll(namespace),

@@ -17,12 +17,14 @@ import {
   OVERWRITE_MS,
   type WorkloadChange,
 } from '../../../base/domain/diagnosis/change.ts';
+import { isOfRelease } from '../../../base/domain/diagnosis/deploy.ts';
 import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { ADAPTERS } from '../../objects/changes/adapters.ts';
 import {
   changesBetween,
   fieldsDigest,
+  isRelabeled,
   type ScopedChange,
   type Snapshot,
   snapshotOf,
@@ -32,6 +34,7 @@ import { configMapsOf, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 import { Entries, type Entry } from './entries.ts';
 import { type Consumer, keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
+import { inContext } from './secret-changes.ts';
 import { SeenJobs } from './seen-jobs.ts';
 
 /** How the objects are observed. */
@@ -58,6 +61,8 @@ interface Remembered {
   readonly snapshots: Map<string, Snapshot>;
   /** The first and the last read of each ConfigMap. */
   readonly reads: Map<string, readonly [UnixMs, UnixMs]>;
+  /** When an object last got the labels of another version. */
+  relabeledMs?: UnixMs;
 }
 
 /** If all containers are this much newer than an edit when it is found, earlier ones have probably read it too. */
@@ -69,6 +74,9 @@ const POLL_MS = 60_000;
 const MAX_READERS = 64;
 /** A cluster is complete without kube-state-metrics, and no check relies on the absence of these changes. */
 const NEVER_MISSED: readonly ChangeKind[] = ['Autoscaler', 'Settings', 'Secret', 'Release'];
+
+/** Containers read these when they start, which may be long after a change. */
+const isLoaded = (kind: ChangeKind): boolean => kind === 'ConfigMap' || kind === 'Secret';
 
 export class ChangeLog {
   readonly jobs = new SeenJobs();
@@ -100,6 +108,7 @@ export class ChangeLog {
     if (kind === 'ConfigMap') reads.set(key, [firstMs, atMs]);
     const [known, now] = [snapshots.get(key), raw === null ? undefined : snapshotOf(resource, raw)];
     if (known === now) return;
+    if (known && now && isRelabeled(known, now)) remembered.relabeledMs = atMs;
     if (now === undefined) snapshots.delete(key);
     else snapshots.set(key, now);
     this.#record(resource, object, [known, now], { atMs, earliestMs });
@@ -148,6 +157,56 @@ export class ChangeLog {
     const newest = this.#newestOf(change.object, key)?.change.atMs ?? -Infinity;
     if (change.atMs > Math.max(newest, this.#entries.droppedMs(workload.namespace, change.kind)))
       this.#entries.add({ change, scopes: [{ workload: key }] });
+  }
+
+  /** Takes the Helm revisions and the changes of Secrets that a poll of kube-state-metrics has found, old or new. */
+  seePolled(changes: readonly ObservedChange[]): void {
+    for (const [namespace, own] of Map.groupBy(changes, ({ object }) => object.namespace)) {
+      if (!this.#objects.hasNamespace(namespace)) continue;
+      let consumers: readonly Consumer[] | undefined;
+      for (const change of own) {
+        if (this.#isKnown(change)) continue;
+        consumers ??= this.consumers(namespace);
+        if (change.kind === 'Secret') this.#seeSecret(change, consumers);
+        // Flux stores revisions as Helm's CLI does, but those are not for `helm rollback`.
+        else if (consumers.some((each) => isOfRelease(each, change)))
+          this.#entries.add({ change, scopes: [] });
+      }
+    }
+  }
+
+  /** Returns whether a polled change is in the log or was dropped from it. The entry of a Release is brought up to date. */
+  #isKnown(change: ObservedChange): boolean {
+    const { kind, object, fields, atMs, earliestMs, knownUntilMs } = change;
+    const newest = this.#newestOf(object);
+    const [revision = 0, newestRevision = 0] = [fields, newest?.change.fields].map((each) =>
+      Number(each?.[0]?.to),
+    );
+    if (kind === 'Release' && knownUntilMs !== undefined)
+      for (const entry of this.#entries.in(object.namespace))
+        if (keyOf(entry.change.object) === keyOf(object) && entry.change.atMs === atMs)
+          entry.change = { ...entry.change, knownUntilMs };
+    if (atMs <= this.#entries.droppedMs(object.namespace, kind)) return true;
+    const newestMs = newest?.change.atMs ?? -Infinity;
+    if (kind === 'Release')
+      return atMs < newestMs || (atMs === newestMs && revision <= newestRevision);
+    // A Secret that is created again shows as an update too, whose entry may be dated by the scrape before.
+    const isRecreated = earliestMs === undefined && newest?.change.operation === 'Updated';
+    return isRecreated || atMs <= newestMs;
+  }
+
+  #seeSecret(seen: ObservedChange, consumers: readonly Consumer[]): void {
+    const { namespace } = seen.object;
+    const change = inContext(seen, {
+      changes: this.in(namespace, 0),
+      jobs: this.jobs.in(namespace),
+      consumers,
+      relabeledMs: this.#namespaces.get(namespace)?.relabeledMs ?? -Infinity,
+    });
+    if (change === undefined) return;
+    this.#entries.add({ change, scopes: [] });
+    for (const each of consumers)
+      if (usesOfChange(change, each).length > 0) this.followStarts(each.workload.ref);
   }
 
   /** The changes of a namespace since a time, for `recall`. */
@@ -234,7 +293,7 @@ export class ChangeLog {
   of(workload: Workload, fromMs: UnixMs): readonly WorkloadChange[] {
     const untilMs = this.#observation.nowMs() + SKEW_MS;
     const entries = [...this.#entries.in(workload.namespace), ...this.#entries.in('')].filter(
-      ({ change: { kind, atMs } }) => atMs <= untilMs && (atMs >= fromMs || kind === 'ConfigMap'),
+      ({ change: { kind, atMs } }) => atMs <= untilMs && (atMs >= fromMs || isLoaded(kind)),
     );
     if (entries.length === 0) return [];
     const reached = this.#reached(workload);
@@ -264,7 +323,7 @@ export class ChangeLog {
     });
   }
 
-  /** Notes which edits of ConfigMaps the containers of a workload have read. Later pods would not show when. */
+  /** Notes which edits of ConfigMaps and Secrets the containers of a workload have read. Later pods would not show when. */
   followStarts(workload: Workload): void {
     this.of(workload, Infinity);
   }
@@ -333,9 +392,9 @@ export class ChangeLog {
 
   #withEffect(entry: Entry, reached: Reached): WorkloadChange {
     const { change } = entry;
-    if (change.kind !== 'ConfigMap') return { ...change, effectiveMs: change.atMs };
+    if (!isLoaded(change.kind)) return { ...change, effectiveMs: change.atMs };
     const loadedMs = this.#loadedMs(entry, reached);
-    // The files of a deleted ConfigMap stay as they are.
+    // The files of a deleted object stay as they are.
     const isUpdated =
       change.operation !== 'Deleted' && usesOfChange(change, reached).some((use) => use.isUpdated);
     return {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The bounded storage of the change log. */
-import type { ChangeKind } from '../../../base/domain/diagnosis/change.ts';
+import type { ChangeKind, ObservedChange } from '../../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ScopedChange, Snapshot } from '../../objects/changes/snapshot.ts';
 import { keyOf } from './reach.ts';
@@ -10,11 +10,13 @@ const MAX_BYTES = { all: 4 * 2 ** 20, namespace: 2 ** 19 } as const;
 const MAX_OF_OBJECT = 8;
 
 export interface Entry extends ScopedChange {
+  /** Each poll extends `knownUntilMs` of a Release. */
+  change: ObservedChange;
   /** Of a deleted object, to compare it with its successor. */
   readonly last?: Snapshot | undefined;
   /** Digest of the version before the change, to recognize its return. */
   readonly replaced?: string | undefined;
-  /** Of a ConfigMap, by workload: when a container first started with it; `null`: none has yet. */
+  /** Of a ConfigMap or Secret, by workload: when a container first started with it; `null`: none has yet. */
   loadedMs?: Map<string, UnixMs | null>;
 }
 

@@ -4,7 +4,7 @@ import { BEFORE_MS } from '../../../base/domain/diagnosis/changes/timing.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ChangeLog } from './change-log.ts';
 
-export type Changes = Pick<ChangeLog, 'in'>;
+type Changes = Pick<ChangeLog, 'in'>;
 
 /** Returns the namespaces with a deploy that would be a suspect for a fault that begins now. */
 export const justDeployed = (

@@ -9,9 +9,10 @@ import type {
   ObservedChange,
   Origin,
 } from '../../../base/domain/diagnosis/change.ts';
+import { isOfRelease } from '../../../base/domain/diagnosis/deploy.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ScopedChange } from '../../objects/changes/snapshot.ts';
-import { type ConfigurationUse, configMapsOf } from '../../objects/configuration.ts';
+import { type ConfigurationUse, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -42,7 +43,7 @@ export interface Consumer extends Pick<Reached, 'pods' | 'uses'> {
 export const keyOf = ({ kind, name }: Pick<ObjectName, 'kind' | 'name'>): string =>
   `${kind}/${name}`;
 
-/** The uses of a ConfigMap that include a changed key. */
+/** The uses of a ConfigMap or Secret that include a changed key. */
 export const usesOfChange = (
   { object, fields }: Pick<ObservedChange, 'object' | 'fields'>,
   { uses }: Pick<Reached, 'uses'>,
@@ -54,7 +55,7 @@ export const usesOfChange = (
     .filter(({ keys }) => isAny || keys.length === 0 || keys.some((key) => changed.includes(key)));
 };
 
-/** For each container that reads a ConfigMap, its earliest known start since a change; `null`: it has had none. */
+/** For each container that reads a ConfigMap or Secret, its earliest known start since a change; `null`: it has had none. */
 export const startsSince = (
   change: ObservedChange,
   reached: Reached,
@@ -62,7 +63,9 @@ export const startsSince = (
   // Pods have their times in whole seconds.
   const madeMs = Math.floor((change.earliestMs ?? change.atMs) / 1_000) * 1_000;
   // The pods of a release that has pruned it read another one.
-  const readers = reached.pods.filter((pod) => configMapsOf([pod]).includes(change.object.name));
+  const readers = reached.pods.filter((pod) =>
+    usesOf([pod]).map(keyOf).includes(keyOf(change.object)),
+  );
   return usesOfChange(change, reached).flatMap(({ container }) =>
     readers.map(({ facts }) => {
       if (facts.createdAtMs >= madeMs) return facts.createdAtMs;
@@ -117,9 +120,9 @@ export const REACHES: Readonly<Record<ChangeKind, Rule>> = {
   NetworkPolicy: selectsIt,
   Quota: () => true,
   Settings: (entry, reached) =>
-    [isItself, selectsIt, routesToIt, namesIt].some((rule) => rule(entry, reached)),
-  Release: ({ change: { object } }, { origin }) =>
-    origin?.kind === 'Helm' && origin.namespace === object.namespace && origin.name === object.name,
+    [isItself, selectsIt, routesToIt, namesIt].some((rule) => rule(entry, reached)) ||
+    reached.uses.map(keyOf).includes(keyOf(entry.change.object)),
+  Release: ({ change }, reached) => isOfRelease(reached, change),
   // A pod that keeps running on a node is not affected by its cordon.
   Node: ({ change: { object, atMs }, scopes }, { pods }) =>
     pods.some(({ facts, readySinceMs }) =>

@@ -14,12 +14,20 @@ import { originKindOf, originOf } from '../origin.ts';
 import { at, listAt, textAt, timeAt } from '../raw-json.ts';
 import { ADAPTERS, type Adapter, type Scope } from './adapters.ts';
 import { bounded, changedFields, type Fields } from './fields.ts';
+import { VERSION_LABELS } from './metadata.ts';
 
 /** The last write of a manager. One through `/scale` has no time. */
 type Write = readonly [manager: string, atMs: UnixMs | null];
 /** What one adapter has read. */
 type Part = readonly [fields: Fields, writes: readonly Write[], scope: Scope, spec?: string];
-type Parsed = readonly [uid: string, createdMs: UnixMs, origin: Origin | null, ...parts: Part[]];
+type Parsed = readonly [
+  /** The digest of the labels that name its version. */
+  labeled: string,
+  uid: string,
+  createdMs: UnixMs,
+  origin: Origin | null,
+  ...parts: Part[],
+];
 
 /** JSON, which takes a fraction of the memory of its objects. */
 export type Snapshot = string;
@@ -65,6 +73,7 @@ export const snapshotOf = (resource: string, raw: object): Snapshot => {
   return (
     textAt(raw, SNAPSHOT) ||
     JSON.stringify([
+      digest(VERSION_LABELS.map((name) => at(raw, 'metadata', 'labels', name))),
       digest(at(raw, 'metadata', 'uid')),
       timeAt(raw, 'metadata', 'creationTimestamp') ?? 0,
       originOf(raw) ?? null,
@@ -85,7 +94,7 @@ interface Version {
 
 const versionsIn = (snapshot: Snapshot | undefined): readonly Version[] => {
   if (snapshot === undefined) return [];
-  const [uid, createdMs, origin, ...parts] = JSON.parse(snapshot) as Parsed;
+  const [, uid, createdMs, origin, ...parts] = JSON.parse(snapshot) as Parsed;
   return parts.map(([fields, writes, scope, spec]) => ({
     uid,
     createdMs,
@@ -109,6 +118,10 @@ export const isScaledCopy = (a: Snapshot, b: Snapshot): boolean => {
   });
   return one !== undefined && one === other;
 };
+
+/** Returns whether the labels that name the version of an object have changed. */
+export const isRelabeled = (before: Snapshot, now: Snapshot): boolean =>
+  !now.startsWith(before.slice(0, before.indexOf(',')));
 
 /** Identifies the fields that one kind of change covers. */
 export const fieldsDigest = (resource: string, kind: ChangeKind, snapshot: Snapshot): string => {
