@@ -154,13 +154,16 @@ const partsOf = (writes: readonly ObservedChange[]): readonly Deploy[] => {
     // A later write may belong to a revision that has not been scraped yet.
     return release && write.atMs <= (release.knownUntilMs ?? release.atMs) ? release : write;
   });
-  return [...byRevision].map(([first, changes]) => ({
-    // The objects have the real field manager, and the chart.
-    ...alone(changes.find(({ kind }) => kind !== 'Release' && kind !== 'Secret') ?? first),
-    fromMs: Math.min(...changes.map(({ atMs }) => atMs)),
-    toMs: Math.max(...changes.map(({ atMs }) => atMs)),
-    changes,
-  }));
+  return [...byRevision].map(([first, changes]) => {
+    const others = changes.filter((each) => each !== first);
+    return {
+      // The watched objects have the real field manager, and the chart.
+      ...alone(others.find(({ kind }) => kind !== 'Secret') ?? first),
+      fromMs: Math.min(...changes.map(({ atMs }) => atMs)),
+      toMs: Math.max(...changes.map(({ atMs }) => atMs)),
+      changes: [first, ...others],
+    };
+  });
 };
 
 /** Groups the changes of a namespace into deploys, the oldest first. An edit by hand belongs to no deploy. */
