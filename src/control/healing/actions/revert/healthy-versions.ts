@@ -190,7 +190,8 @@ export class HealthyVersions {
 
   isDenied(object: ObjectName): boolean {
     const tracked = this.#followed.get(object.namespace)?.get(keyOf(object));
-    return tracked?.isReadDenied === true || tracked?.isWriteDenied === true;
+    // A denied read is repeated only much later, so it says nothing about an object that has been read before.
+    return (tracked?.isReadDenied === true && !tracked.read) || tracked?.isWriteDenied === true;
   }
 
   /** When a healthy version of an object was last read; 0: never. */
@@ -346,7 +347,7 @@ export class HealthyVersions {
         followed.set(keyOf(object), { ...object, versions: [], usedMs: nowMs });
     for (const [key, tracked] of followed) {
       if (byObject.has(key)) tracked.usedMs = nowMs;
-      else if (tracked.versions.length === 0 || nowMs - tracked.usedMs > UNUSED_MS)
+      else if ((tracked.versions.length === 0 && !tracked.isReadDenied) || nowMs - tracked.usedMs > UNUSED_MS)
         followed.delete(key);
       if (tracked.catchUp?.()) tracked.catchUp = undefined;
       this.#observe(tracked, suspects.includes(key) ? [] : (byObject.get(key) ?? []), nowMs);
