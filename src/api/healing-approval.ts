@@ -15,6 +15,24 @@ import {
   uidSchema,
 } from './scalars.ts';
 
+const helmRunSchema = z
+  .object({
+    revision: z.int32().min(1).describe('The revision that was previewed.'),
+    approval: objectNameSchema
+      .optional()
+      .describe('In a report: the HealingApproval that the plugin created before.'),
+    outcome: z
+      .enum(['Done', 'Failed', 'NotRun'])
+      .optional()
+      .describe('In a report: how `helm rollback` ended. NotRun withdraws that approval.'),
+  })
+  .describe(
+    'Set by `kubectl homeostat approve` for a request with `spec.revert.helm`, which no other approval decides. The plugin then runs `helm`, and reports on that in a second HealingApproval.',
+  );
+
+/** `HealingApproval.spec.helm`. */
+export type HelmRun = z.output<typeof helmRunSchema>;
+
 /** Schema of `HealingApproval.spec`, immutable. */
 export const healingApprovalSpecSchema = immutable(
   z.object({
@@ -39,6 +57,7 @@ export const healingApprovalSpecSchema = immutable(
       .describe(
         'To approve a revert: its `spec.revert.objects`; for a runbook, the creation of its Job. You must be allowed to write each of them yourself.',
       ),
+    helm: helmRunSchema.optional(),
     decision: z
       .enum(['Approve', 'Reject'])
       .describe(

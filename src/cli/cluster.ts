@@ -45,6 +45,8 @@ export class Cluster {
   readonly server: string;
   /** Name of the kubeconfig context. */
   readonly context: string;
+  /** How the server is reached, for a client with other credentials. */
+  readonly endpoint: Endpoint | undefined;
 
   constructor(
     transport: Transport & PortForwarding,
@@ -52,12 +54,14 @@ export class Cluster {
       readonly namespace: string;
       readonly server: string;
       readonly context?: string | undefined;
+      readonly endpoint?: Endpoint | undefined;
     },
   ) {
     this.transport = transport;
     this.namespace = place.namespace;
     this.server = place.server;
     this.context = place.context ?? 'in-cluster';
+    this.endpoint = place.endpoint;
   }
 
   /** The same cluster, as if `-n` had named another namespace. */
@@ -212,6 +216,7 @@ export const connect = async (place: Place, environment: Environment): Promise<C
       namespace,
       server: endpoint.server,
       context: endpoint.context,
+      endpoint,
     });
   } catch (error) {
     if (!(error instanceof HomeostatError)) throw error;

@@ -139,6 +139,11 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   const cluster = await asked.cluster();
   const { record, request } = await awaited(cluster, asked.args[0] ?? '');
   expectRequest(asked, request, decision);
+  if (request.needsPlugin && decision === 'Approve') {
+    // Loaded only here, so that the other commands start quickly.
+    const { approveWithHelm } = await import('./undo/approve.ts');
+    return approveWithHelm(asked, cluster, { record, request });
+  }
   const { kind, name, namespace, id, what } = request;
   const approver = await whoAmI(cluster);
   const { reason } = asked.options;

@@ -111,7 +111,8 @@ export const printWarnings = (
     );
     for (const text of [effectOf(action) ?? [], request.warnings].flat())
       page.beside(4, ['  -'], text);
-    if (action.spec.revert) page.line(`  The values: ${program} diff ${name} -n ${namespace}`);
+    if (action.spec.revert && !action.spec.revert.helm)
+      page.line(`  The values: ${program} diff ${name} -n ${namespace}`);
   }
 };
 

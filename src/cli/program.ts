@@ -164,6 +164,7 @@ const prepare = (surroundings: Surroundings, isSilent = false): Prepared => {
         clusterFlags: (['kubeconfig', 'context'] as const).flatMap((name) =>
           flags[name] ? `--${name}=${shellQuoted(flags[name])}` : [],
         ),
+        local: { environment, kubeconfig: flags.kubeconfig },
         allNamespaces: flags.allNamespaces === true,
         program: called,
         now: surroundings.now(),

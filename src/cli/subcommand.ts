@@ -47,6 +47,11 @@ export interface Asked {
   readonly namespace: string | undefined;
   /** The flags that chose the cluster, for commands that are printed. */
   readonly clusterFlags?: readonly string[];
+  /** For starting another program on the same cluster. Missing where a server acts for the user. */
+  readonly local?: {
+    readonly environment: Readonly<Record<string, string | undefined>>;
+    readonly kubeconfig: string | undefined;
+  };
   /** True with `-A`. */
   readonly allNamespaces: boolean;
   /** How this program is called: `homeostat`, or `kubectl homeostat`. */

@@ -13,6 +13,7 @@ import {
 } from '../base/domain/messages/series.ts';
 import { isFailure, isOpenedByTrigger } from '../control/incidents/text/facts.ts';
 import { BUILT_IN, type KubeObject } from '../kubernetes/client/resource.ts';
+import { isHelmReport } from '../kubernetes/objects/approval-request.ts';
 import { linesAbout, PLOT_TAIL_MS, plotQuery } from '../kubernetes/objects/plot-query.ts';
 import type { Missing, Part, PauseState, PauseTarget, WorkloadId } from './model/parts.ts';
 import type { Plot } from './model/plot.ts';
@@ -266,7 +267,10 @@ const approvals: Screen<'approvals'> = async (data, params) => {
     ...requests,
     decided: mapPart(decisions, (all) =>
       firstRows(
-        all.map((each) => decisionRow(each, actions)).sort((a, b) => b.atMs - a.atMs),
+        all
+          .filter((each) => !isHelmReport(each))
+          .map((each) => decisionRow(each, actions))
+          .sort((a, b) => b.atMs - a.atMs),
         LIMITS.decided,
       ),
     ),

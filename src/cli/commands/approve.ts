@@ -19,10 +19,20 @@ export const approve: Subcommand = {
       'approve ask-first-5f2c9a7d10 -n shop --reason "the sale is over"',
     ],
   ],
-  more: 'Creates a HealingApproval in your name; permission to create one is permission to approve. A request that deletes data requires --request.',
+  more: 'Creates a HealingApproval in your name; permission to create one is permission to approve. A request that deletes data requires --request. For a request to roll a Helm release back, it shows a preview, asks, and runs your own helm with no more than the permissions of that namespace.',
   options: [
     ['--request <id>', 'decide this request only, and fail if another one is pending'],
     ['--reason <text>', 'reason to record with the decision'],
+    ['--yes', 'for a Helm rollback: do not ask after the preview'],
+    ['--hooks <run|skip>', 'for a Helm rollback: run or skip its hooks without asking'],
+    [
+      '--force-conflicts',
+      'for a Helm rollback: overwrite fields that others have set, without asking',
+    ],
+    [
+      '--service-account <name>',
+      'for a Helm rollback: run helm as this account, and not as a temporary one',
+    ],
   ],
   run: (asked) => decide(asked, 'Approve'),
   complete: waitingNames,

@@ -66,6 +66,8 @@ export interface ApprovalDetail extends ApprovalRow {
   readonly permission: Permission;
   /** Approves it from a shell. */
   readonly command: string;
+  /** Only `command` can approve it, because it runs the approver's own `helm`. */
+  readonly needsPlugin?: true;
 }
 
 /** The parameters with which a link names one request. */

@@ -5,6 +5,7 @@ import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
 import type { ReplicaHold } from '../../api/replica-hold.ts';
 import { traitsOf } from '../../base/domain/actions/action-traits.ts';
+import { isHelmVerb } from '../../base/domain/actions/revert.ts';
 import { worstImpactFirst } from '../../base/domain/diagnosis/impact-level.ts';
 import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { dueMs, hasDeadline, urgencyText } from '../../control/incidents/text/action.ts';
@@ -82,6 +83,8 @@ const stepText = (action: HealingAction, verb: string, path: string): string => 
     return `raise ${field} from ${current} to ${proposed} in ${verb === 'resize' ? 'one running pod' : 'the pod template'}`;
   }
   if (spec.revert === undefined || verb === 'handBack') return text;
+  if (verb === 'awaitHelm') return `let your helm roll release ${spec.revert.name} back`;
+  if (verb === 'helmDone') return 'wait until helm has ended';
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'promote') return `promote ${object} fully, without its steps and analyses`;
   return verb === 'restore'
@@ -110,6 +113,7 @@ const whyOf = (
 
 /** A trial stores no undo requests, yet takes back what has not helped, unless it begins with an eviction. */
 const undoText = ({ spec }: HealingAction): string | undefined => {
+  if (spec.revert?.helm) return 'Homeostat cannot take it back: only another Helm upgrade can';
   const reason = spec.undoUnavailableReason?.replace(/\.$/, '');
   if (!spec.trial) return reason && `No way back: ${reason}`;
   return spec.intents[0]?.verb === 'evict'
@@ -127,7 +131,7 @@ const ofAction = (action: HealingAction, why: string): Particulars => {
     steps: spec.intents.map(({ verb, path, body }) => ({
       summary: stepText(action, verb, path),
       ...(verb === 'handBack' && { isBookkeeping: true }),
-      path,
+      path: isHelmVerb(verb) ? null : path,
       body: body === undefined ? null : indented(body),
     })),
     predictions: predictionsOf(action),
@@ -200,6 +204,7 @@ export const pendingRequests = (
         expiresMs: msOf(deadline || undefined),
         urgency: urgencyText(request, reading),
         command: `${program} ${decisionArguments(request)}`,
+        ...(request.needsPlugin && { needsPlugin: true }),
         ...own,
         steps: own.steps.length > 0 ? own.steps : [textStep(what)],
       };

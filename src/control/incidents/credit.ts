@@ -54,7 +54,7 @@ export type NoCredit =
   | { readonly kind: 'contested'; readonly change: ObservedChange };
 
 export const waitsForMount = (action: HealingAction): boolean =>
-  restoredConfigMaps(action).length > 0 &&
+  (restoredConfigMaps(action).length > 0 || action.spec.revert?.helm !== undefined) &&
   action.spec.intents.every(({ verb }) => verb !== 'restart');
 
 /** Returns whether an action leaves the pods of its workload in place, so that one that crashes waits for the kubelet. */

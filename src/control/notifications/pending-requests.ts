@@ -108,7 +108,7 @@ export const promptOf = (
   const { kind, namespace, name, what, deadline, decideBy } = request;
   const commands = (decision: Decision) => [
     pluginCommand(request, decision),
-    kubectlCommand(request, decision),
+    ...(request.needsPlugin && decision === 'Approve' ? [] : [kubectlCommand(request, decision)]),
   ];
   return {
     action: kind === 'healingaction' ? name : `${kind}/${name}`,

@@ -7,7 +7,7 @@
  * The other kinds last, and have one after another.
  */
 
-import type { HealingApproval } from '../../api/healing-approval.ts';
+import type { HealingApproval, HelmRun } from '../../api/healing-approval.ts';
 import { revertedText, revertSchema, type WrittenObject } from '../../api/revert.ts';
 import {
   changesWorkload,
@@ -43,6 +43,8 @@ export interface ApprovalRequest {
   readonly deletesData: boolean;
   /** What an approval must name, and its approver must be allowed to write. Only a revert and a runbook have it. */
   readonly objects?: readonly WrittenObject[];
+  /** The approver's own `helm` carries it out, so only the plugin can approve it. */
+  readonly needsPlugin?: true;
 }
 
 /** 60 bits: an ID only has to differ from the other requests of the same object. */
@@ -109,6 +111,7 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
     ...(decideBy !== '' && { decideBy }),
     deletesData: deletesClaims(at(record, 'status', 'repair')),
     ...(objects.length > 0 && { objects }),
+    ...(at(record, 'spec', 'revert', 'helm') !== undefined && { needsPlugin: true }),
   };
 };
 
@@ -132,8 +135,10 @@ const writeText = ({ verb, group, resource, name }: WrittenObject): string =>
  */
 export const mismatchOf = (
   { metadata, spec }: HealingApproval,
-  { id, since, deadline, deletesData, objects = [] }: ApprovalRequest,
+  { id, since, deadline, deletesData, objects = [], needsPlugin }: ApprovalRequest,
 ): string | null => {
+  if (needsPlugin && spec.decision === 'Approve' && spec.helm === undefined)
+    return 'it was made without the plugin, which has to run helm';
   if (spec.request !== undefined && spec.request !== id)
     return `it names request ${spec.request}, which is not the pending one`;
   const madeMs = Date.parse(metadata.creationTimestamp);
@@ -146,6 +151,10 @@ export const mismatchOf = (
     ? 'it names no request, and the pending one deletes data'
     : null;
 };
+
+/** Returns whether the plugin has created this only to say how its run of `helm` has ended. It decides nothing. */
+export const isHelmReport = ({ spec }: HealingApproval): boolean =>
+  spec.helm?.outcome !== undefined;
 
 /** The arguments of the plugin that decide exactly this request. */
 export const decisionArguments = (
@@ -160,7 +169,12 @@ export const pluginCommand = (request: ApprovalRequest, decision: Decision = 'Ap
 /** The HealingApproval that decides exactly this request. */
 export const approvalObject = (
   { name, namespace, uid, id, objects }: ApprovalRequest,
-  said: { readonly decision: Decision; readonly approver: string; readonly reason?: string },
+  said: {
+    readonly decision: Decision;
+    readonly approver: string;
+    readonly reason?: string;
+    readonly helm?: HelmRun;
+  },
 ) => ({
   apiVersion: 'homeostat.dev/v1alpha1',
   kind: 'HealingApproval',

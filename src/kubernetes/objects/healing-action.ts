@@ -111,7 +111,9 @@ export const revertedAtMs = ({ spec, status }: HealingAction): number | null =>
 export const restoredAtMs = (record: HealingAction): number | null =>
   revertedAtMs(record) ??
   timeOrNull(
-    record.status?.doneAt?.[record.spec.intents.findLastIndex(({ verb }) => verb === 'restore')],
+    record.status?.doneAt?.[
+      record.spec.intents.findLastIndex(({ verb }) => verb === 'restore' || verb === 'helmDone')
+    ],
   );
 
 /** Returns whether a later revert has written the values again that this one replaced. */

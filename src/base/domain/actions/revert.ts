@@ -78,6 +78,11 @@ export interface HelmRollback {
   readonly unrestorable: string[];
 }
 
+/** The first two intents of such a rollback, which are done when Helm may start and when it has ended. */
+export const HELM_VERBS = ['awaitHelm', 'helmDone'] as const;
+
+export const isHelmVerb = (verb: string): boolean => HELM_VERBS.some((each) => each === verb);
+
 export interface RevertProposal {
   /** If set, Homeostat writes none of `objects`. They only show the checks what Helm will restore. */
   readonly helm?: HelmRollback;

@@ -56,6 +56,10 @@ export const APPROVAL_REASONS = {
     example: '`rbac.configMaps` is not set.',
     fields: ['rollback.unreadConfigMaps'],
   },
+  NeedsHelm: {
+    when: "Only the approver's own `helm` can restore what a release has changed.",
+    example: 'A Helm upgrade has changed a Secret.',
+  },
   PartialUndo: {
     when: 'The undo leaves a part of the deploy in place, or takes back more than the last one.',
     example: 'A Secret has changed too.',

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { HealingApproval } from '../../../api/healing-approval.ts';
-import { type ApprovalRequest, mismatchOf } from '../../../kubernetes/objects/approval-request.ts';
+import {
+  type ApprovalRequest,
+  isHelmReport,
+  mismatchOf,
+} from '../../../kubernetes/objects/approval-request.ts';
 import type { Admission } from './admission-policy.ts';
 
 interface Answer {
@@ -34,12 +38,20 @@ export const decisionOf = (
     const problem = `no approval counts: ${admission.problem}; ${INSTALL}`;
     return { kind: 'nothing', problem, canBeApproved: false };
   }
+  // Nobody would run `helm` for an approval on which its plugin has already reported.
+  const isSpent = ({ metadata, spec }: HealingApproval): boolean =>
+    spec.helm !== undefined &&
+    approvals.some(
+      (each) => each.spec.helm?.approval === metadata.name && each.spec.approver === spec.approver,
+    );
   // Before the deadline is recorded, nothing has been asked.
   const timely = approvals.filter(
     (each) =>
       each.spec.actionRef.uid === request.uid &&
       request.deadline !== '' &&
       each.status?.result !== 'Ignored' &&
+      !isHelmReport(each) &&
+      !isSpent(each) &&
       mismatchOf(each, request) === null,
   );
   const proven = timely.filter(

@@ -8,6 +8,7 @@ import { durationMs } from '../../../base/domain/text/duration.ts';
 import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { writeStatus } from '../../../kubernetes/client/write-status.ts';
 import {
+  isHelmReport,
   mismatchOf,
   pluginCommand,
   type RequestKind,
@@ -39,6 +40,7 @@ const resultOf = (approval: HealingApproval, target: Target): HealingApprovalSta
   const request = requestOf(kind, record);
   const decidedBy = textAt(record, 'status', 'approval', 'name');
   if (decidedBy === approval.metadata.name) return { result: 'Counted' };
+  if (isHelmReport(approval)) return { result: 'Counted', message: 'it reports on a run of helm' };
   const phase = textAt(record, 'status', 'phase') || 'Planned';
   const isPending =
     kind === 'healingaction'

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Adds the present objects of a namespace to its totals. Readers do so too, and are never behind the operator. Pure. */
+
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingApproval } from '../../../api/healing-approval.ts';
 import type { Incident, Violation } from '../../../api/incident.ts';
@@ -8,6 +9,7 @@ import type { IncidentCounter, RemedyCounter } from '../../../base/domain/action
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { hashName } from '../../../base/domain/runtime/hash-name.ts';
 import { oncePer } from '../../../base/domain/runtime/once-per.ts';
+import { isHelmReport } from '../../../kubernetes/objects/approval-request.ts';
 import { actionIdOf, isOpen, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { isFailure } from '../text/facts.ts';
 import { afterDryRun, countsOf, endingOf, harmBetween, reasonsOf, returnsOf } from './results.ts';
@@ -84,6 +86,7 @@ const decidedMs = (
   const decision = approvals.findLast(
     (each) =>
       each.spec.actionRef.uid === metadata.uid &&
+      !isHelmReport(each) &&
       (each.metadata.name === name || each.spec.approver === approvedBy),
   );
   return Math.min(

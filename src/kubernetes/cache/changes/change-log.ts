@@ -33,6 +33,7 @@ import {
 import { configMapsOf, usesOf } from '../../objects/configuration.ts';
 import type { ObservedPod } from '../../objects/pod-facts.ts';
 import { Entries, type Entry } from './entries.ts';
+import { OwnRollbacks } from './own-rollbacks.ts';
 import { type Consumer, keyOf, REACHES, type Reached, startsSince, usesOfChange } from './reach.ts';
 import { inContext } from './secret-changes.ts';
 import { SeenJobs } from './seen-jobs.ts';
@@ -83,6 +84,7 @@ export class ChangeLog {
   readonly #objects: Objects;
   readonly #observation: Observation;
   readonly #entries = new Entries();
+  readonly #ownRollbacks = new OwnRollbacks();
   readonly #namespaces = new Map<string, Remembered>();
 
   constructor(objects: Objects, observation: Observation) {
@@ -92,6 +94,7 @@ export class ChangeLog {
 
   /** Takes the present version of an object; `null`: there is none. */
   see(resource: string, namespace: string, name: string, raw: object | null): void {
+    if (resource === 'healingactions') this.#ownRollbacks.see(namespace, name, raw);
     if (resource === 'jobs') this.#seeJob(namespace, name, raw);
     const [kind] = ADAPTERS.get(resource) ?? [];
     // The objects of a namespace that has left this shard vanish without being deleted.
@@ -286,7 +289,9 @@ export class ChangeLog {
   in(namespace: string, fromMs: UnixMs): readonly ObservedChange[] {
     return this.#entries
       .in(namespace)
-      .flatMap(({ change }) => (change.atMs >= fromMs ? change : []));
+      .flatMap(({ change }) =>
+        change.atMs >= fromMs ? this.#ownRollbacks.attributed(change) : [],
+      );
   }
 
   /** The changes that reach a workload, and were made or took effect since a time; oldest first. */
@@ -299,7 +304,7 @@ export class ChangeLog {
     const reached = this.#reached(workload);
     return entries
       .filter((entry) => REACHES[entry.change.kind](entry, reached))
-      .map((entry) => this.#withEffect(entry, reached))
+      .map((entry) => this.#ownRollbacks.attributed(this.#withEffect(entry, reached)))
       .filter(({ atMs, loadedMs = atMs }) => Math.max(atMs, loadedMs) >= fromMs)
       .sort((a, b) => a.atMs - b.atMs);
   }

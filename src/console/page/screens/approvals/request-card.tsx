@@ -111,19 +111,29 @@ const Decision = ({ detail }: { detail: ApprovalDetail }) => {
       </div>
     );
   const follow = () => setParams(requestParams(request));
-  return (
+  const buttons = (
     <div class="decision">
-      {(['Approve', 'Reject'] as const).map((decision) => (
-        <button
-          key={decision}
-          type="button"
-          class={decision === 'Approve' ? 'primary' : undefined}
-          aria-label={`${decision} ${what}`}
-          onClick={() => confirm(changeOf(detail, decision, follow))}
-        >
-          {decision}
-        </button>
-      ))}
+      {(detail.needsPlugin ? (['Reject'] as const) : (['Approve', 'Reject'] as const)).map(
+        (decision) => (
+          <button
+            key={decision}
+            type="button"
+            class={decision === 'Approve' ? 'primary' : undefined}
+            aria-label={`${decision} ${what}`}
+            onClick={() => confirm(changeOf(detail, decision, follow))}
+          >
+            {decision}
+          </button>
+        ),
+      )}
+    </div>
+  );
+  if (!detail.needsPlugin) return buttons;
+  return (
+    <div class="stack tight">
+      <p>This request runs your own helm. To see its preview and approve it, use a terminal:</p>
+      <Command text={detail.command} />
+      {buttons}
     </div>
   );
 };

@@ -23,6 +23,7 @@ import { whyAsk } from './approval.ts';
 import { writtenFields } from './fields.ts';
 import { underGit } from './git.ts';
 import { guards } from './guards.ts';
+import { byHelm } from './helm-action.ts';
 import { settle, verify } from './outcome.ts';
 import { type RevertParams, revertParams } from './params.ts';
 import {
@@ -88,7 +89,7 @@ const ownSpec: NonNullable<Revert['ownSpec']> = (facts) => {
 };
 
 /** Writes only values that the operator has read itself, and only into fields that still have the changed ones. */
-export const revert: Revert = underGit({
+const ownWrites: Revert = underGit({
   id: 'revert',
   ...undo,
   fits: 'The revision behind the first suspect change of an Incident, if it changed more than one pod template or the history cannot restore that.',
@@ -166,3 +167,5 @@ export const revert: Revert = underGit({
     intents: undoIntents,
   },
 });
+
+export const revert: Revert = byHelm(ownWrites);

@@ -49,8 +49,8 @@ export const earlierReverts = ({ history, record, revert }: RevertInput) =>
  * `undefined` if Helm did not make the deploy.
  */
 const helmNote = (facts: RevertInput): string | undefined => {
-  const { deploy } = facts.revert ?? {};
-  if (deploy?.origin?.kind !== 'Helm') return undefined;
+  const { deploy, helm } = facts.revert ?? {};
+  if (deploy?.origin?.kind !== 'Helm' || helm) return undefined;
   const goBack = undoWhole(undoStep(deploy, facts.workload.ref.namespace));
   // With `--wait`, Helm waits only for Ready pods. A revert makes them Ready, so the bad upgrade would count as a
   // success.

@@ -3,10 +3,8 @@
 
 import { MAX_REVERTED, type RevertProposal } from '../../../../base/domain/actions/revert.ts';
 import type { ObjectName, ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { helmRevisionsIn } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
-
-const revisionIn = (change: ObservedChange | undefined, side: 'from' | 'to'): number | undefined =>
-  Number(change?.fields.find(({ path }) => path === 'revision')?.[side]) || undefined;
 
 /**
  * Returns the proposal as a request for the plugin, or `undefined` unless Helm's own CLI has made the deploy.
@@ -21,16 +19,14 @@ export const throughHelm = (
 ): RevertProposal | undefined => {
   const { origin, fromMs = 0, toMs = 0 } = proposal.deploy ?? {};
   if (origin?.kind !== 'Helm') return undefined;
-  const revisions = changes
-    .filter(({ object }) => object.kind === 'Helm' && object.name === origin.name)
-    .toSorted((a, b) => a.atMs - b.atMs);
+  const revisions = helmRevisionsIn(changes.filter(({ object }) => object.name === origin.name));
   const others = unrestorable.filter(({ kind }) => kind !== 'Helm');
   return {
     ...proposal,
     helm: {
       release: origin.name,
-      badRevision: revisionIn(revisions.at(-1), 'to'),
-      healthyRevision: revisionIn(revisions[0], 'from'),
+      badRevision: revisions?.to,
+      healthyRevision: revisions?.from,
       healthyBefore: new Date(fromMs).toISOString(),
       deployedAt: new Date(toMs).toISOString(),
       unrestorable: [...new Set(others.map(keyOf))].slice(0, MAX_REVERTED),

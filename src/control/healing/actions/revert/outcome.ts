@@ -57,8 +57,9 @@ const SERVICE_WAIT_MS = 60_000;
 /** A write is given up after so many denials, which take over a minute with their backoff. */
 const DENIALS = { attempts: 5, statuses: [400, 403, 422] };
 
-/** Whether one of the writes that are done went to this workload. */
+/** Whether one of the writes that are done went to this workload. Helm may have written any. */
 const isWritten = ({ record: { spec }, done }: SettleInput, { workload }: SeenWorkload): boolean =>
+  spec.revert?.helm !== undefined ||
   spec.intents.slice(0, done).some(({ preconditions }) => preconditions.uid === workload?.ref.uid);
 
 /**
@@ -146,7 +147,12 @@ const restartAdvice = ({ spec }: SettleInput['record']): string => {
 const settleWorkload = (input: SettleInput): SettleResult => {
   const { record, workload, nowMs } = input;
   const { spec, status } = record;
-  const rollout = settleRollout(input);
+  const byHelm = spec.revert?.helm && {
+    atMs: Date.parse(status?.doneAt?.at(-1) ?? ''),
+    // Without a restart, only the pods that fail to start are replaced.
+    restoresSettings: spec.intents.every(({ verb }) => verb !== 'restart'),
+  };
+  const rollout = settleRollout(input, byHelm);
   if (rollout.kind !== 'waiting') return rollout;
   const pods = input.pods.map(({ facts }) => facts);
   // A pod is starting on its data, and taking the revert back would replace it.

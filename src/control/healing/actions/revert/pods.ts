@@ -11,6 +11,7 @@ import {
   serves,
 } from '../../../../base/domain/actions/healing.ts';
 import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
+import { isDuring } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { claimsOfWorkload } from '../../../../kubernetes/objects/claims.ts';
 import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
@@ -173,18 +174,34 @@ export const neededByPrevious = (facts: RevertInput) =>
 export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =>
   containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - ROUNDING_MS);
 
+/** Lists the ConfigMaps and Secrets that go back. Helm also restores those that have no edit. */
+const settingsOf = (
+  facts: RevertInput,
+): readonly Pick<ObjectEdit, 'object' | 'atMs' | 'readers'>[] => {
+  const { helm, deploy } = facts.revert ?? {};
+  const ofRelease = (facts.deploy?.changes ?? []).flatMap((change) =>
+    // A changed Secret is seen late, so it is dated by its deploy.
+    helm && deploy && isDuring(change, deploy)
+      ? { object: change.object, atMs: deploy.fromMs }
+      : [],
+  );
+  return [...editsOf(facts), ...ofRelease].filter(({ object }) =>
+    ['ConfigMap', 'Secret'].includes(object.kind),
+  );
+};
+
 /**
  * Whether pods that have started with an edited ConfigMap would keep running after the revert. Pods that started before
  * the edit need no restart: either they never read it, or they reload the file and so notice the revert too.
  */
 export const needsRestart = (facts: RevertInput): boolean =>
-  editsOf(facts).some(({ object, atMs, readers }) => {
+  settingsOf(facts).some(({ atMs, readers }) => {
     if (readers?.includes(keyOf(facts.workload.ref)) === false) return false;
     const pods = facts.peers.filter(({ deleting }) => !deleting);
     const hashesWithEdit = new Set(
       pods.filter((pod) => hasStartedSince(pod, atMs)).map((pod) => pod.templateHash),
     );
-    if (object.kind !== 'ConfigMap' || hashesWithEdit.size === 0) return false;
+    if (hashesWithEdit.size === 0) return false;
     // Restoring the template replaces the new pods anyway, but keeps the pods of the previous template. Some of these
     // have read the edit if pods of several templates have, or if the template of a pod from before the edit has.
     return (

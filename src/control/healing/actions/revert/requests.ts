@@ -10,6 +10,7 @@
  */
 
 import type { WrittenObject } from '../../../../api/revert.ts';
+import { HELM_VERBS } from '../../../../base/domain/actions/revert.ts';
 import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
 import { isHealable, WORKLOAD_KINDS } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { ObjectName } from '../../../../base/domain/diagnosis/change.ts';
@@ -80,8 +81,16 @@ const rolloutIntents = (facts: RevertInput) =>
       : []),
   ]);
 
+const restoringIntents = (facts: RevertInput) =>
+  facts.revert?.helm
+    ? HELM_VERBS.map((verb) => ({
+        verb,
+        ...targetOf(facts.workload.ref, at(facts.read, 'workload')),
+      }))
+    : objectIntents(facts, ['restore', 'handBack']);
+
 export const intents = (facts: RevertInput): readonly Intent[] =>
-  numbered([...objectIntents(facts, ['restore', 'handBack']), ...rolloutIntents(facts)]);
+  numbered([...restoringIntents(facts), ...rolloutIntents(facts)]);
 
 /**
  * The intents that take a revert back. There is one for each write, at the same index, and they are sent from the last
@@ -101,7 +110,7 @@ export const writtenObjects = (facts: RevertInput): WrittenObject[] => {
     const { group, resource, name } = placeOf(object);
     return { verb: isNew ? 'create' : 'patch', group, resource, name } as WrittenObject;
   };
-  const edits = editsOf(facts);
+  const edits = facts.revert?.helm ? [] : editsOf(facts);
   return [
     ...edits.map((edit) => row(edit.object, isDeleted(edit))),
     ...workloadsOf(facts)

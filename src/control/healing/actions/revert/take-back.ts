@@ -213,6 +213,8 @@ export const takeBackFor = ({
   const record = records.findLast(
     (each) =>
       each.status?.verification?.worsened &&
+      // The stored values are only a part of what Helm has restored.
+      each.spec.revert?.helm === undefined &&
       nowMs - actedMsOf(each) < OFFERED_MS &&
       concernsIncident(each) &&
       isOnlyExplanation(each) &&

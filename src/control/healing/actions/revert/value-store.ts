@@ -111,11 +111,12 @@ export class ValueStore {
    * Identifies the values of a revert, so that the same change is recognized when it comes back. Edits that restore
    * checksum annotations are left out, since those only follow from the ConfigMaps.
    */
-  digest({ edits }: Reversal): string {
+  digest({ edits, helm }: Reversal): string {
     const values = edits
       .filter(({ checksums }) => !checksums)
       .map(({ object, fields }) => [object, fields]);
-    return digestWith(this.key, values);
+    // The edits of a Helm rollback lack what is never read, so only its time tells it from another.
+    return digestWith(this.key, helm ? [helm.release, helm.healthyBefore] : values);
   }
 
   /** Returns the stored values of the revert with this HealingAction. */

@@ -70,10 +70,12 @@ const unobservedEnding = (why: string): Ending => ({
 const revertsSuspect = ({ spec }: HealingAction, { changes = [] }: Tracked): boolean =>
   changes
     .filter(({ suspect }) => suspect)
-    .some(({ kind, name }) =>
-      spec.revert?.objects.some(
-        (each) => each.resource === `${kind.toLowerCase()}s` && each.name === name,
-      ),
+    .some(
+      ({ kind, name }) =>
+        spec.revert?.helm?.unrestorable.includes(`${kind}/${name}`) ||
+        spec.revert?.objects.some(
+          (each) => each.resource === `${kind.toLowerCase()}s` && each.name === name,
+        ),
     );
 
 /**

@@ -295,7 +295,14 @@ export const statusPatch = (
         ...status,
         ...(change.approval && {
           // Nested objects are merged too, so these fields are deleted unless the change sets them.
-          approval: { problem: null, leaderToMove: null, blockedUntil: null, ...change.approval },
+          approval: {
+            problem: null,
+            leaderToMove: null,
+            blockedUntil: null,
+            // The plugin may withdraw an approval that still waits.
+            ...(change.phase === 'AwaitingApproval' && { approvedBy: null }),
+            ...change.approval,
+          },
         }),
         conditions: conditionsFor({ ...record, status }),
       },
