@@ -20,6 +20,7 @@ import { isAwaitingApproval } from '../../../kubernetes/objects/healing-action.t
 import { findingTitle } from '../concurrency-text.ts';
 import { notServingIn } from '../not-serving.ts';
 import { causeOf } from './cause.ts';
+import { isLeftOver } from './diagnosis.ts';
 import {
   asShown,
   causingOutage,
@@ -166,13 +167,21 @@ const generalTitle = (facts: Pick<IncidentFacts, 'spec' | 'status'>): string => 
 };
 
 /** Returns the lines that differ where more is known than the diagnosis says. */
-const correctedLines = (facts: IncidentFacts, detail: string): Partial<Summary> | undefined => {
+const correctedLines = (
+  facts: IncidentFacts,
+  detail: string,
+  confidence = '',
+): Partial<Summary> | undefined => {
   const { diagnosis, quorum } = facts.status;
   if (diagnosis === undefined || quorum || isLeak(facts)) return undefined;
   const trial = afterTrial(facts);
   if (trial) return { ...trial, cause: `${trial.cause} The diagnosis before the trial: ${detail}` };
   if (suspectsRestart(facts.status))
     return { title: `Problems after a restart of ${diagnosis.cause?.name}` };
+  // Nothing says why the workload fails, so the suspect revision is all that there is to go on.
+  const { kind = '', errorClass, pod } = diagnosis.cause ?? {};
+  const suspect = isLeftOver(kind) && !errorClass && !pod && blamedChange(facts.status);
+  if (suspect) return { cause: `${suspect} ${detail} ${confidence}`.trimEnd() };
   if (!isWholeDeploy(facts.status)) return undefined;
   return {
     title: `Bad deploy of ${diagnosis.cause?.name}${diagnosis.doubt === undefined ? '' : ' (suspected)'}`,
@@ -202,7 +211,7 @@ export const summaryOf = (stored: IncidentFacts, reading: Reading, program = PRO
     response: withClockTimes(responseText(facts, reading), reading),
     todo,
     commands,
-    ...correctedLines(facts, text),
+    ...correctedLines(facts, text, confidence),
     ...platformLines(facts, reading),
   };
   return { ...lines, cause: withSenderDoubt(lines.cause, facts) };

@@ -52,7 +52,9 @@ const isConfigMapEdit = ({ change }: Candidate): boolean =>
 /** Nothing shows what has changed in a Secret, so it gives way to a release that came with it. */
 const isSettingEdit = (candidate: Candidate, recent: readonly Candidate[]): boolean =>
   candidate.change.kind === 'Secret'
-    ? isEdit(candidate.change) && !recent.some((other) => isOwnTemplate(other) && isRelease(other))
+    ? isEdit(candidate.change) &&
+      !candidate.change.mayBeUnchanged &&
+      !recent.some((other) => isOwnTemplate(other) && isRelease(other))
     : isConfigMapEdit(candidate);
 
 /** The change is a template of the cause, and the analysis suspects a release. */

@@ -5,8 +5,14 @@
  * fault. verdict.ts runs this rule last, so evidence has had its chance to clear the change.
  */
 
-import { isEdit, isRemoval, isRestartOnly, type WorkloadChange } from '../change.ts';
-import { DEPLOY_MS, isDeployTool } from '../deploy.ts';
+import {
+  isEdit,
+  isMetadataOnly,
+  isRemoval,
+  isRestartOnly,
+  type WorkloadChange,
+} from '../change.ts';
+import { DEPLOY_MS, isDeployTool, isOfRelease } from '../deploy.ts';
 import { LOAD_FAULT_KINDS } from '../fault.ts';
 import {
   failsToConnect,
@@ -19,13 +25,14 @@ import {
 import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { addedReplicas, touches } from './outage-fit.ts';
 import { isInverse, isSetting, mayMisdial } from './program-fit.ts';
-import { AFTER_MS, BEFORE_MS, beganWithPods } from './timing.ts';
+import { AFTER_MS, BEFORE_MS, beganWithPods, isAfterOnset } from './timing.ts';
 
-/** Every upgrade of a chart writes its version into the labels. */
-const VERSION_LABEL = /metadata\.labels\..*(chart|version)$/;
+/** Every deploy may write its version, commit or time into the labels and annotations of all its objects. */
+const STAMP =
+  /metadata\.labels\..*(chart|version)$|metadata\..*(commit|revision|sha|[./_-]date|timestamp)$/i;
 
-const isOnlyRelabeled = ({ fields }: WorkloadChange): boolean =>
-  fields.length > 0 && fields.every(({ path }) => VERSION_LABEL.test(path));
+const isOnlyStamped = ({ fields }: WorkloadChange): boolean =>
+  fields.length > 0 && fields.every(({ path }) => STAMP.test(path));
 
 /**
  * An autoscaler follows the load, so its scaling comes with any fault. A scaling without a manager counts only as part
@@ -46,7 +53,8 @@ const hasEffect = (change: WorkloadChange, all: readonly Candidate[]): boolean =
   // The weights that Argo Rollouts sets are part of a release.
   if (['Flag', 'Node', 'Quota'].includes(kind) || manager === 'rollouts-controller') return false;
   if (kind === 'Replicas') return isRemoval(change) || isScaledDownOnPurpose(change, all);
-  if (kind === 'Settings' && isOnlyRelabeled(change)) return false;
+  // A stamp on a pod template still replaces the pods.
+  if (kind !== 'Template' && isOnlyStamped(change)) return false;
   // A new object takes nothing away, unless its purpose is to restrict pods.
   return (isEdit(change) || kind === 'NetworkPolicy') && !isRestartOnly(change);
 };
@@ -71,10 +79,19 @@ const hasVisiblePart = ({ change: release, all, fault }: ChangeCheckInput): bool
   all.some(
     ({ change }) =>
       change.kind !== 'Release' &&
-      Math.abs(change.atMs - (release.earliestMs ?? release.atMs)) <= DEPLOY_MS.slow &&
+      // Helm stores a revision first, and writes its objects after its hooks.
+      change.atMs >= release.atMs - DEPLOY_MS.usual &&
+      !isAfterOnset(change, fault) &&
       (hasEffect(change, all) || (change.kind === 'Template' && fault.release === 'Cleared')) &&
-      (change.origin?.name ?? release.object.name) === release.object.name,
+      isOfRelease(change, release),
   );
+
+/** Nothing about the change suggests how it could cause a fault. */
+const saysLittle = (change: WorkloadChange): boolean =>
+  change.kind === 'Settings' ||
+  isMetadataOnly(change) ||
+  isOnlyStamped(change) ||
+  change.mayBeUnchanged === true;
 
 /** The change can keep calls from arriving. */
 export const cutsCalls = (change: WorkloadChange): boolean =>
@@ -104,7 +121,7 @@ const wasSlowBefore = ({ change, role, fault }: ChangeCheckInput): boolean =>
  */
 const mayShowLate = (input: ChangeCheckInput): boolean => {
   const { change, role, fault } = input;
-  if (change.kind === 'Settings' || change.kind === 'Release') return false;
+  if (saysLittle(change) || change.kind === 'Release') return false;
   if (cutsCalls(change) || mayMisdial(input)) return true;
   return role === 'cause' && (isSetting(change) || !fault.isConfirmed || failsToConnect(fault));
 };
@@ -169,8 +186,8 @@ export const isOfSuspectRevision = (input: ChangeCheckInput): boolean =>
  */
 export const rankOf = ({ change, role }: Candidate): number => {
   if (change.kind === 'Release') return 3;
-  const saysLittle = change.kind === 'Settings' || isOnlyRelabeled(change);
-  if (role === 'cause') return saysLittle ? 1 : 0;
+  if (saysLittle(change)) return role === 'cause' ? 1 : 2;
+  if (role === 'cause') return 0;
   const isDirect = cutsCalls(change) || change.kind === 'Flag' || isSetting(change);
   return isDirect || (role === 'caller' && touches(change, /\.env|args/)) ? 0 : 2;
 };

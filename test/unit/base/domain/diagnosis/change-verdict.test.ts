@@ -56,7 +56,8 @@ const annotation = changed('Settings', 'lb', 'cause', {
 const relabeled = changed('Settings', 'lb', 'cause', {
   fields: [{ path: 'metadata.labels.helm.sh/chart' }],
 });
-const helm = changed('Release', 'shop', 'cause');
+const origin = { kind: 'Helm', namespace: 'shop', name: 'shop' } as const;
+const helm = changed('Release', 'shop', 'cause', { origin });
 const secret = changed('Secret', 'login', 'cause', { loadedMs: 25_000 });
 const { lagMs: _, ...unmounted } = changed('Secret', 'login', 'cause').change;
 const unreadSecret = { ...secret, change: unmounted };
@@ -129,7 +130,12 @@ it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>(
     ['web'],
   ],
   ['a Helm revision of which nothing else is seen', {}, [relabeled, helm], ['shop']],
-  ['no Helm revision whose release is cleared', { release: 'Cleared' }, [release, helm], []],
+  [
+    'no Helm revision whose release is cleared',
+    { release: 'Cleared' },
+    [{ ...release, change: { ...release.change, origin } }, helm],
+    [],
+  ],
   ['no field that was changed minutes before', { onsetMs: 150_000 }, [annotation, helm], []],
   ['no revision when one replica of several fails', { affectsOnePod: true }, [annotation], []],
   ['no revision when a volume is full', { kind: 'Volume', isConfirmed: false }, [release], []],
