@@ -69,6 +69,7 @@ const rssFindings = async (
     policies.some(({ metadata }) => (metadata.namespace ?? namespace) === namespace);
   const lacking = (listAt(page, 'workloads') as readonly WatchedCoverage[])
     .filter(({ workload, lacksRss }) => lacksRss && isCovered(workload.namespace))
+    .filter(({ signals }) => signals.resources.newestMs !== null)
     .map(({ workload }) => `${workload.namespace}/${workload.name}`);
   if (lacking.length === 0) return [];
   const says = `no RSS is received from ${nameList(lacking.toSorted())}. They can be given room, but their restart needs approval, since the working set includes page cache. Let Prometheus keep container_memory_rss, or run a Collector on each node`;
