@@ -263,19 +263,17 @@ const callsUnreachableCause = (pair: Pair): boolean => {
 };
 
 /**
- * The Incident's workload has lost all its pods, and the fault began in a client of it at that time. A log or a port is
+ * The Incident's workload lost its last Ready pod as the fault began in a client of it. A log or a port is
  * link enough here, since Kubernetes confirms the outage and its Incident already calls for someone.
  */
 const needsWhatIsDown = (pair: Pair): boolean => {
-  const { incident, fault, seen, outage } = pair;
-  const client = outage && !isFolded(pair) && unexplainedClient(fault, seen.around);
-  if (!client || hadOwnErrorFirst(pair)) return false;
+  const { incident, fault, seen } = pair;
+  const downMs = Date.parse(incident.status?.harm?.pods?.downSince ?? '');
+  if (!isNearOnset(downMs, fault) || isFolded(pair) || hadOwnErrorFirst(pair)) return false;
+  const client = unexplainedClient(fault, seen.around);
   return (
-    isNearOnset(Date.parse(incident.spec.since ?? ''), fault) &&
-    backendsOf(seen.around, client.uid).some(
-      ({ server, state }) =>
-        server.uid === subjectOf(incident) && (state === 'Down' || listsAnySymptom(pair)),
-    )
+    client !== undefined &&
+    backendsOf(seen.around, client.uid).some(({ server }) => server.uid === subjectOf(incident))
   );
 };
 
