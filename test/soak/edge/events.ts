@@ -3,14 +3,14 @@
 import { isDeepStrictEqual } from 'node:util';
 import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { type Json, markDeleted } from '../cluster/objects.ts';
-import { type Event, PROXY, serviceOf } from '../episode.ts';
+import { type Json, markDeleted, noteWrite } from '../cluster/objects.ts';
+import { type Event, serviceOf } from '../episode.ts';
 import type { EventKind } from '../events/event-kind.ts';
 import { rolloutRestart } from '../events/releases.ts';
 import { isAffected, shortage } from '../events/trials.ts';
-import { deployerOf } from '../world/manifests.ts';
+import { deployerOf, metadataOf } from '../world/manifests.ts';
 import type { Pod, Program, World } from '../world/world.ts';
-import { installRelease, PORT } from './manifests.ts';
+import { installRelease, PORT, SCHEME, SERVICES } from './manifests.ts';
 import { type Manifests, releaseOf } from './release.ts';
 
 export interface Fault {
@@ -51,7 +51,6 @@ const badProgram =
     };
   };
 
-/** The operator never writes a route, and does not lift what may be a denial. */
 const badObject =
   (part: keyof Manifests, mistake: (spec: Json) => Json): Cause =>
   (world, { service, atS, forS }) => {
@@ -61,10 +60,43 @@ const badObject =
     world.at(atS + forS, () => release.deploy({ [part]: sound }));
     return {
       changed: part === 'service' ? 'Service' : 'Ingress',
-      cures: part === 'service' && service !== PROXY ? ['revert'] : [],
+      cures: ['revert'],
       isPresent: () => !isDeepStrictEqual(release.live()[part], sound),
     };
   };
+
+/** The route leads to a Service of the same chart that selects no pod. */
+const emptyBackend: Cause = (world, event) => {
+  const metadata = metadataOf(serviceOf(world.episode, event.service));
+  const name = `${metadata.name}-active`;
+  const { service } = releaseOf(world, event.service).live();
+  const spec = { ports: service.ports, selector: { app: name } };
+  world.cluster.server.put(SERVICES, { metadata: { ...metadata, name }, spec });
+  return badObject('ingress', (route) => {
+    route.rules[0].http.paths[0].backend.service.name = name;
+    return route;
+  })(world, event);
+};
+
+/** An annotation of the Service makes the proxy speak TLS to pods that do not. */
+const badAnnotation: Cause = (world, { service, atS, forS }) => {
+  const { cluster, clock } = world;
+  const spec = serviceOf(world.episode, service);
+  const annotate = (annotations: Record<string, string>) =>
+    cluster.server.update(SERVICES, metadataOf(spec), (object) => {
+      Object.assign(object.metadata, { annotations });
+      const fieldsV1 = { 'f:metadata': { 'f:annotations': { [`f:${SCHEME}`]: {} } } };
+      noteWrite(object, { manager: deployerOf(spec), fieldsV1 }, clock.wallMs());
+    });
+  annotate({ [SCHEME]: 'https' });
+  world.at(atS + forS, () => annotate({}));
+  return {
+    changed: 'Service',
+    cures: ['revert'],
+    isPresent: () =>
+      cluster.server.find(SERVICES, metadataOf(spec))?.metadata.annotations?.[SCHEME] === 'https',
+  };
+};
 
 /** Breaks the processes that run now. New ones are fine. */
 const brokenProcesses =
@@ -147,6 +179,8 @@ const badRoute = faultKind('bad-route', 7, {
     spec.rules[0].http.paths[0].backend.service.name += '-http';
     return spec;
   }),
+  'empty-backend': emptyBackend,
+  annotation: badAnnotation,
 });
 
 export const runTimeFault = faultKind('run-time', 12, {

@@ -9,6 +9,7 @@ export const SERVICES = { group: '', resource: 'services' } as const;
 export const PORT = 8080;
 /** In the model, its value is the status with which the proxy responds. */
 export const MIDDLEWARES = 'traefik.ingress.kubernetes.io/router.middlewares';
+export const SCHEME = 'traefik.ingress.kubernetes.io/service.serversscheme';
 
 export const hostOf = ({ name }: Service): string => `${name}.example.com`;
 

@@ -13,7 +13,7 @@ import { ROUTES, STATUS } from '../telemetry/histograms.ts';
 import { statusWithTasks } from '../workers/tasks.ts';
 import { type Context, type Gateway, REFUSED, type Result } from '../world/traffic.ts';
 import type { Pod, World } from '../world/world.ts';
-import { hostOf, INGRESSES, MIDDLEWARES, PORT, SERVICES } from './manifests.ts';
+import { hostOf, INGRESSES, MIDDLEWARES, PORT, SCHEME, SERVICES } from './manifests.ts';
 
 /** Traefik waits for a response without limit, so it is the client that gives up. That is logged as 499, not 504. */
 const CLIENT_TIMEOUT_MS = 10_000;
@@ -33,6 +33,7 @@ interface Route {
   readonly port: number;
   /** The status with which a middleware responds. */
   readonly denial?: number;
+  readonly usesTls: boolean;
 }
 
 interface Response {
@@ -116,6 +117,10 @@ export class Traefik implements Gateway {
       service: `${namespace}-${backend.name}-${backend.port.number}@kubernetes`,
       pods,
       port: spec.ports[0].targetPort,
+      usesTls:
+        cluster.server.find(SERVICES, { namespace, name: backend.name })?.metadata.annotations?.[
+          SCHEME
+        ] === 'https',
       denial:
         this.#lasting('login-server', application)?.size ??
         Number(ingress.metadata.annotations?.[MIDDLEWARES] ?? 0),
@@ -186,6 +191,7 @@ export class Traefik implements Gateway {
     if (route.denial) return { status: route.denial, ms: OWN_MS, route };
     const pod = this.#pick(route.pods);
     if (pod === undefined) return { status: 503, ms: OWN_MS, route };
+    if (route.usesTls) return { status: 500, ms: 1 + OWN_MS, route, upstream: pod.ip };
     const { ms, outcome } = route.port === PORT ? reach(pod) : REFUSED;
     // Where backends are modelled, that page takes the place of an error.
     const hasPage = this.#world.episode.isAboutBackends && STATUS[outcome] === 200;
