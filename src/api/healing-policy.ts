@@ -235,7 +235,7 @@ const specFields = (trigger: z.ZodType<PolicyTrigger>, steps: z.ZodType<PolicyAc
         'Failures to detect; any one of them triggers the policy. `autoscale` and the quorum actions need no trigger.',
       ),
     actions: steps.describe(
-      'Remediation steps, each action at most once in those without `triggers`. Those that fit the cause are tried in order, but undoing a suspect change comes first.',
+      'Remediation steps, each action at most once in those without `triggers`. Of those that fit the cause, an undo is tried first, then a higher limit, then a restart.',
     ),
     approval: approvalSchema
       .optional()

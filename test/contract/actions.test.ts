@@ -2,6 +2,7 @@
 /** What every registered action must hold, whatever it does. */
 import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
+import { traitsOf } from '../../src/base/domain/actions/action-traits.ts';
 import type { ApiRequest } from '../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
@@ -177,7 +178,10 @@ describe.each(ofPods.map((action) => [action.id, action] as const))('%s', (_, ac
   });
 
   it('is carried out to an end, with the rights that it names', async () => {
-    const shop = await Shop.open({ action, ...(action.treats === 'Trial' && { mode: 'Approve' }) });
+    const shop = await Shop.open({
+      action,
+      ...(traitsOf(action.id).role === 'Trial' && { mode: 'Approve' }),
+    });
     const process = await OperatorProcess.start(shop, 'operator', { ports: { evaluate } });
     await settle(shop);
     process.kill();

@@ -88,8 +88,8 @@ it.each([
     await stage.run(120);
     expect(stage.incident.diagnosis.cause.pod).toBe(pod);
     expect(stage.records.filter(({ spec }) => spec.target.name !== 'web-0')).toEqual([]);
-    if (pod) await (await stage.asked()).decide();
-    expect(stopped()).toEqual(pod ? [pod] : []);
+    await (await stage.asked()).decide();
+    expect([stopped(), stage.records.length]).toEqual([['web-0'], 1]);
   },
 );
 

@@ -9,6 +9,8 @@ import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
 import {
+  isReplacement,
+  isTrialRestart,
   isUndo,
   restoresObjects,
   restoresTemplate,
@@ -89,15 +91,13 @@ const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
     return (next.revert ? NOT_BY_HISTORY : NEVER_AS_A_WHOLE).includes(reason);
   // If a revert has to wait, as for another request about the same deploy, so does the next plan.
   if (restoresObjects(plan.step.action)) return reason !== 'TargetBusy';
-  // After a refused trial, another trial or an undo is a different remedy, with guards of its own.
-  if (plan.trial && (next.trial || isUndo(next.step.action))) return reason !== 'FactMissing';
+  // After a refused trial, the next rung is a different remedy with guards of its own, unless both replace a pod.
+  const isSameRemedy = isTrialRestart(plan.step.action) && isReplacement(next.step.action);
+  if (plan.trial && !isSameRemedy) return reason !== 'FactMissing';
   // The general rule: go on if only this step is refused.
   if (ABOUT_ONE_STEP.has(reason)) return true;
-  // Other refusals are waited out, except that of a release that cannot be undone. Then a revert or a trial may still
-  // help, and so may a step that comes earlier in the policy but was ranked lower.
-  if (reason !== 'NoWayBack') return false;
-  const isEarlierStep = next.step.index < plan.step.index;
-  return next.revert !== undefined || next.trial !== undefined || isEarlierStep;
+  // Other refusals are waited out, unless they show that the history cannot undo this release.
+  return restoresTemplate(plan.step.action) && [...NOT_BY_HISTORY, 'Rejected'].includes(reason);
 };
 
 type NotRecorded =

@@ -72,5 +72,9 @@ export const planForCause = (problem: PlanInput, step: PlanStep): readonly Plan[
   return planOn(problem, step, diagnosis);
 };
 
+/** Keeps the plans that need no approval, and marks them to be refused if the guards find that they do. */
+export const onlyAutomatic = (plans: readonly Plan[]): readonly Plan[] =>
+  plans.filter((plan) => !plan.needsApproval).map((plan) => ({ ...plan, isOnlyAutomatic: true }));
+
 export const deadlockIn = ({ diagnoses }: PlanInput): Diagnosis | undefined =>
   diagnoses.find(({ evidence }) => evidence.firing && evidence.deadlock);

@@ -9,8 +9,8 @@ import type { Plan } from '../../../base/domain/actions/healing.ts';
 import { FairMap } from '../../../base/domain/runtime/bounded-cache.ts';
 import { isGivenUp } from '../../incidents/status.ts';
 import type { HealingPorts } from '../ports.ts';
-import type { Offer } from './proposals.ts';
 import type { Refusals } from './refusals.ts';
+import type { Offer } from './remedy.ts';
 
 /**
  * After this many failures, plans go ahead without the status: an Incident that cannot be written must not stop

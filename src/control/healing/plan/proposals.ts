@@ -7,7 +7,7 @@
 
 import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
-import { type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
+import { actionOf, type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
 import {
   isUndo,
@@ -31,18 +31,11 @@ import {
 } from '../../../base/domain/evidence/deadlock.ts';
 import {
   type Evidence,
-  isLogText,
   isReportedByCallers,
   isReportOnly,
-  LOG_TEXT,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
-import {
-  hasLostPages,
-  isLoneShift,
-  restsOnResponses,
-} from '../../../base/domain/evidence/outage.ts';
-import { BACKLOG } from '../../../base/domain/telemetry/queue.ts';
+import { isLoneShift } from '../../../base/domain/evidence/outage.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import {
   isAwaitingApproval,
@@ -52,7 +45,6 @@ import {
   summarise,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { modeOf } from '../../change/watched-facts.ts';
-import { DELAY_DETECTORS } from '../../incidents/credit.ts';
 import { hasNotHelped } from '../../incidents/no-recovery.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
 import { located } from '../../safety/cures.ts';
@@ -62,26 +54,18 @@ import { isOutage } from '../diagnose/faults/outages.ts';
 import { actionsFor } from '../diagnose/faults/workload-history.ts';
 import type { AssessedCase } from '../diagnose/model.ts';
 import { trialContextOf } from '../diagnose/restart/trial-context.ts';
-import { type Restart, trialFactsOf } from '../diagnose/restart/verdict.ts';
+import { trialFactsOf } from '../diagnose/restart/verdict.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { replicaRuleState } from './added-replicas.ts';
 import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
-import type { ChangeContext, PlanInput } from './remedy.ts';
+import type { ChangeContext, Offer, PlanInput } from './remedy.ts';
 import { concernsOtherSteps, withRules } from './rules.ts';
-import { isOutlasted } from './trials.ts';
+import { limitedBySymptoms } from './weak-symptoms.ts';
+import { isOutlasted, isPastUndo } from './trials.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;
-
-/** The steps that one policy would try, in order. */
-export interface Offer {
-  readonly policy: HealingPolicy;
-  readonly plans: readonly Plan[];
-  /** Without plans: why the best step is not tried yet. */
-  readonly wait?: Refusal;
-  readonly restart?: Restart | undefined;
-}
 
 /**
  * Joins the plans for the pods of a call cycle into one, so that they are replaced together. Returns none unless every
@@ -123,38 +107,6 @@ const untilFirstWaitingRevert = (plans: readonly Plan[]): Omit<Offer, 'policy'> 
 
 /** How the planner sees a fix that has not helped, although its verification is still running. */
 const AS_FAILED = { open: false, phase: 'Failed', reason: 'Ineffective' } as const;
-
-const isStoppedResponses = ({ outage }: Evidence): boolean => restsOnResponses(outage);
-
-/**
- * Someone may have stopped the responses on purpose, so every fix needs approval. Unless other requests fail too, only
- * two fixes remain: to undo the deploy that stopped them, and to restart a stuck backend or worker.
- */
-const forStoppedResponses = (offer: Offer, { symptoms, assessment }: AssessedCase): Offer => {
-  const hasFailures = symptoms.some(
-    (each) => !isStoppedResponses(each) && !DELAY_DETECTORS.includes(each.detector),
-  );
-  const mayUndo = symptoms.filter(isStoppedResponses).every(({ outage }) => hasLostPages(outage));
-  const plans = offer.plans.filter(({ step, trial }) => {
-    const restartsBackend = Boolean(trial?.client);
-    return hasFailures || (isUndo(step.action) && mayUndo) || restartsBackend;
-  });
-  // No fix is possible here, so the offer also loses its `wait` and `restart`, which would suggest that one may come.
-  const mayRestart = assessment.decision?.check === 'WorkerStalled';
-  if (!hasFailures && !mayUndo && !mayRestart && plans.length === 0)
-    return { policy: offer.policy, plans };
-  return { ...offer, plans: plans.map((plan) => asking(plan, 'MayBeIntended')) };
-};
-
-/** Only two fixes can rest on a queue that grows: the undo of a deploy, and the restart of a consumer that has stopped. */
-const forBacklog = (offer: Offer, { symptoms }: AssessedCase): Offer => {
-  const isAlone = symptoms.every(({ detector }) => detector === BACKLOG);
-  const plans = offer.plans.filter(({ diagnosis, trial, step }) => {
-    if (!isAlone && diagnosis.evidence.detector !== BACKLOG) return true;
-    return trial ? trial.measure === 'Backlog' : isUndo(step.action);
-  });
-  return { ...offer, plans };
-};
 
 /** Returns whether someone other than Homeostat has brought an earlier pod template back. */
 const isUndoByOthers = (change: WorkloadChange): boolean => {
@@ -269,14 +221,7 @@ export class Proposals {
     const workloadUid = workloadUidOf(assessedCase);
     const planned = this.#offerOn(workloadUid, assessedCase, policies, actions);
     if (planned === undefined) return undefined;
-    const offer = forBacklog(planned, assessedCase);
-    if (symptoms.some(isStoppedResponses)) return forStoppedResponses(offer, assessedCase);
-    // A text in a log leads to a fix only through a rule. For a new pattern, a deploy is a second clue.
-    if (symptoms.every(isLogText)) {
-      const mayUndo = symptoms.some(({ detector }) => detector !== LOG_TEXT);
-      const plans = offer.plans.filter(({ step }) => mayUndo && isUndo(step.action));
-      return { policy: offer.policy, plans };
-    }
+    const offer = limitedBySymptoms(planned, assessedCase);
     const { deadlock } = symptoms[0];
     if (deadlock?.kind !== 'Cycle') return offer;
 
@@ -318,19 +263,23 @@ export class Proposals {
     // The fixes that are still open here are not helping, so some remedies may go ahead: a trial, and a revert if all
     // of them are `unhelpful`. A rollback or the restart of one pod may not. It needs a contrast between pods, which
     // the new pods of an open fix blur.
-    const remedies = this.#ports.remedies.filter(({ id, treats }) => {
-      if (openFixes.length === 0 || treats === 'Trial') return true;
+    const remedies = this.#ports.remedies.filter(({ id }) => {
+      if (openFixes.length === 0 || traitsOf(id).role === 'Trial') return true;
       return restoresObjects(id) && unhelpful.length === openFixes.length;
     });
-    const problems = actingPolicies.map((policy) => ({
-      ...this.#problem(policy, assessedCase, workloadUid),
-      records: fixes.map((fix) => ({
-        ...summarise(fix),
-        ...(unhelpful.includes(fix) && AS_FAILED),
-      })),
-      trials,
-      trial: this.#trialContext(policies.get(policy.metadata.uid), assessedCase),
+    const records = fixes.map((fix) => ({
+      ...summarise(fix),
+      ...(unhelpful.includes(fix) && AS_FAILED),
     }));
+    const problems = actingPolicies.map((policy) => {
+      const input = { ...this.#problem(policy, assessedCase, workloadUid), records, trials };
+      const hasTrialStep = policy.spec.actions.some(
+        (step) => traitsOf(actionOf(step).type).role === 'Trial',
+      );
+      const isAfterUndo = isPastUndo(input, assessedCase.assessment.shortages);
+      const watched = hasTrialStep ? policies.get(policy.metadata.uid) : undefined;
+      return { ...input, trial: this.#trialFacts(watched, assessedCase, isAfterUndo) };
+    });
     // Take the first policy that has any plan. Then plan again for that policy alone, now with the changes to undo.
     const problem = problems.find((each) => plansFor(remedies, each).length > 0) ?? problems[0];
     if (problem === undefined) return undefined;
@@ -408,20 +357,14 @@ export class Proposals {
       .some((change) => isUndoByOthers(change) && change.atMs <= finishedAtMs);
   }
 
-  /** Returns what a trial needs to know; `undefined` if the policy has no step that runs trials, or none fits. */
-  #trialContext(
+  /** Returns what a trial needs to know; `undefined` if none fits. */
+  #trialFacts(
     watched: WatchedPolicy | undefined,
     assessedCase: AssessedCase,
+    isAfterUndo = false,
   ): PlanInput['trial'] {
-    const { remedies } = this.#ports;
-    const hasTrialStep = watched?.policy.spec.actions.some((step) =>
-      remedies.some(({ id, treats }) => treats === 'Trial' && id in step),
-    );
-    return hasTrialStep ? this.#trialFacts(watched, assessedCase) : undefined;
-  }
-
-  #trialFacts(watched: WatchedPolicy | undefined, assessedCase: AssessedCase): PlanInput['trial'] {
-    const context = watched && trialContextOf(this.#ports.state, watched, assessedCase);
+    const context =
+      watched && trialContextOf(this.#ports.state, watched, assessedCase, isAfterUndo);
     return context && trialFactsOf(context, this.#ports.clock.wallMs());
   }
 

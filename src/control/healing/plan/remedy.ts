@@ -5,6 +5,7 @@
  * whether a plan may run.
  */
 
+import type { Refusal } from '../../../api/container-decision.ts';
 import type { HealingPolicy, Mode } from '../../../api/healing-policy.ts';
 import type { Incident } from '../../../api/incident.ts';
 import type { IncidentChange } from '../../../api/incident-changes.ts';
@@ -23,7 +24,7 @@ import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../kubernetes/cache/cluster-state.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
-import type { TrialFacts } from '../diagnose/restart/verdict.ts';
+import type { Restart, TrialFacts } from '../diagnose/restart/verdict.ts';
 
 /** A firing leak, with the plan that one step of the policy would make for it. */
 export interface PlannedLeak {
@@ -110,18 +111,13 @@ export interface PlanInput {
   readonly mayResize?: (plan: Plan) => boolean;
 }
 
-/** What a remedy says about the place of its plan among the others. planner.ts reads these flags. */
-export interface RemedyRank {
-  /** The plan is offered after all others, in case they are refused. */
-  readonly isLastResort?: boolean;
-  /** Only telemetry points to the plan's pod, so a trial goes first. */
-  readonly isGuess?: boolean;
-  /** The pods ran well with the suspect change, so this trial goes before a request to undo the change. */
-  readonly precedesUndo?: boolean;
-}
-
-export interface CandidatePlan extends Plan {
-  readonly ranking?: RemedyRank;
+/** The steps that one policy would try, in order. */
+export interface Offer {
+  readonly policy: HealingPolicy;
+  readonly plans: readonly Plan[];
+  /** Without plans: why the best step is not tried yet. */
+  readonly wait?: Refusal;
+  readonly restart?: Restart | undefined;
 }
 
 /** The steps of a policy that name one remedy, in order. */
@@ -132,16 +128,11 @@ export interface Remedy {
   readonly id: string;
   /** The problems that it is proposed for, as a sentence for the reference. */
   readonly fits: string;
-  /**
-   * What the remedy takes for the cause: the state of a pod, a release, or another change. A trial assumes no cause.
-   * Remedies are ranked by this.
-   */
-  readonly treats: 'Pod' | 'Undo' | 'Trial';
-  /** Returns the candidates, the most urgent first. It need not consider other remedies. */
-  propose(problem: PlanInput, steps: Steps): readonly CandidatePlan[];
+  /** Returns the candidates, the most urgent first. ladder.ts orders the plans of all remedies. */
+  propose(problem: PlanInput, steps: Steps): readonly Plan[];
   /**
    * Plans a rule that needs more than the pod of its trigger. That trigger's symptom is the only one in
    * `problem.changes`.
    */
-  proposeForRule?(problem: PlanInput, step: PlanStep): readonly CandidatePlan[];
+  proposeForRule?(problem: PlanInput, step: PlanStep): readonly Plan[];
 }

@@ -6,7 +6,7 @@
 
 import { isActingMode } from '../../../api/healing-policy.ts';
 import { hasHelped } from '../../../base/domain/actions/action-result.ts';
-import { isUndo } from '../../../base/domain/actions/action-traits.ts';
+import { isTrialRestart, isUndo } from '../../../base/domain/actions/action-traits.ts';
 import {
   type ActionSummary,
   diagnosisOf,
@@ -26,7 +26,7 @@ import { occurredAtMs } from '../../incidents/occurrences.ts';
 import type { Shortages } from '../diagnose/limits/shortage.ts';
 import type { TrialProposal } from '../diagnose/restart/trial-context.ts';
 import { attemptsOf, planOn } from './candidates.ts';
-import type { CandidatePlan, PlanInput } from './remedy.ts';
+import type { PlanInput } from './remedy.ts';
 import { hadTrial, helpedBefore, isAttempt, isRecovering } from './trial-history.ts';
 
 /**
@@ -55,6 +55,10 @@ const specOf = (proposal: TrialProposal, { ref, update, rollout }: WorkloadFacts
   };
 };
 
+/** Returns whether a deploy came after an action, which therefore says nothing about it. */
+const hasSuspectSince = ({ suspects = [] }: PlanInput, { createdAtMs }: ActionSummary): boolean =>
+  suspects.some(({ change }) => change.atMs > createdAtMs);
+
 /** Pods have their times in whole seconds. */
 const CLOCK_SLACK_MS = 2_000;
 
@@ -69,6 +73,22 @@ export const isOutlasted = (
   const isAppliedUndo = isUndo(action) && (phase === 'Verifying' || phase === 'Failed');
   if (!isAppliedUndo || shortage?.resource !== 'memory') return false;
   return shortage.pod.createdAtMs > (actedAtMs ?? Infinity) - CLOCK_SLACK_MS;
+};
+
+/**
+ * Returns whether the undo has had its turn on the ladder: it has not helped, or an approver has rejected it. A
+ * rejection does not clear a revision that is proven bad, so then only a higher limit follows, and no new pod.
+ */
+export const isPastUndo = (problem: PlanInput, shortages: Shortages): boolean => {
+  const { suspects = [], releaseVerdict } = problem;
+  const isProven =
+    releaseVerdict === 'Cause' || suspects.some(({ verdict }) => verdict === 'Certain');
+  return attemptsOf(problem).some((record) => {
+    if (!isUndo(record.action)) return false;
+    if (record.reason === 'Ineffective' || isOutlasted(record, shortages)) return true;
+    if (record.phase !== 'Rejected' || hasSuspectSince(problem, record)) return false;
+    return !isProven || shortages.shortage !== undefined;
+  });
 };
 
 /** Returns whether a trial of the Incident is still undecided, or its effect is still spreading. */
@@ -95,19 +115,14 @@ export const planTrial = (
   problem: PlanInput,
   step: PlanStep,
   proposal: TrialProposal,
-): readonly CandidatePlan[] => {
+): readonly Plan[] => {
   const { trial: context, incident, mode } = problem;
   if (context === undefined || context.awaitsCpu || incident === undefined) return [];
   const { evidence, pod, suspicion, workload = context.workload } = proposal;
   const { name } = incident.metadata;
 
-  const hasUndoFailed = attemptsOf(problem).some(
-    (each) => (isUndo(each.action) && each.reason === 'Ineffective') || isOutlasted(each, context),
-  );
-  // A change that explains the fault should be undone instead. A trial still runs if that undo has not helped, if the
-  // trial completes it, if the pods ran well with the change at first, or if the cause is elsewhere.
-  const precedesUndo = proposal.precedesUndo === true || suspicion === OUTGROWN;
-  const runsDespiteChange = hasUndoFailed || proposal.followsFix || precedesUndo;
+  // A change that explains the fault is undone first, unless the trial completes that undo or goes before it.
+  const runsDespiteChange = proposal.followsFix || proposal.precedesUndo || suspicion === OUTGROWN;
   if (context.isExplainedByChange && !runsDespiteChange) return [];
 
   const history = context.history.filter(
@@ -139,7 +154,6 @@ export const planTrial = (
   return planOn(problem, step, diagnosisOf(name, evidence), target).map((plan) => ({
     ...plan,
     trial,
-    ranking: { precedesUndo },
   }));
 };
 
@@ -181,6 +195,11 @@ export const isLeftToTrial = (problem: PlanInput, plan: Plan): boolean => {
     });
 };
 
+/** Returns whether a trial goes before a request to undo a change, because the cause seems to be elsewhere. */
+export const precedesUndo = (problem: PlanInput, { step, trial }: Plan): boolean =>
+  trial?.suspicion === OUTGROWN ||
+  (isTrialRestart(step.action) && problem.trial?.restart.proposal?.precedesUndo === true);
+
 /** Returns whether the undo of a change waits, because a trial that precedes it is requested, runs or has helped. */
 export const defersUndo = (problem: PlanInput): boolean =>
   trialsOf(problem).some((record) => {
@@ -192,9 +211,5 @@ export const defersUndo = (problem: PlanInput): boolean =>
       (record.actedAtMs !== null || problem.trial?.leadOutweighsChanges);
     if (record.trial?.suspicion !== OUTGROWN && !followsLead) return false;
     const mayHelp = record.finishedAtMs === null || hasHelped(record);
-    // The undo of a deploy that came after the trial does not wait for it.
-    const hasLaterSuspect = problem.suspects?.some(
-      ({ change }) => change.atMs > record.createdAtMs,
-    );
-    return mayHelp && !hasLaterSuspect;
+    return mayHelp && !hasSuspectSince(problem, record);
   });

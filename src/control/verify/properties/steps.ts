@@ -8,6 +8,7 @@ import {
 } from '../../../api/healing-policy.ts';
 import { selectingTarget } from '../../../api/policy-target.ts';
 import { DEFAULT_MIN_HEALTHY } from '../../../api/safety.ts';
+import { traitsOf } from '../../../base/domain/actions/action-traits.ts';
 import { isConcurrencyDetector } from '../../../base/domain/evidence/deadlock.ts';
 import { UNAVAILABLE } from '../../../base/domain/evidence/outage.ts';
 import { findLasso } from '../../../theory/checking/lasso.ts';
@@ -158,7 +159,7 @@ const runsOutsideModel = ({ spec }: HealingPolicy, action: string): boolean =>
     .filter((each) => !isGroupTrigger(each))
     .map(detectorOf)
     .some(({ type }) =>
-      action === 'revert' || actions.some(({ id, treats }) => id === action && treats === 'Trial')
+      action === 'revert' || traitsOf(action).role === 'Trial'
         ? type !== 'MemoryLeak' && !isConcurrencyDetector(type)
         : action === 'restart' && type === UNAVAILABLE,
     );

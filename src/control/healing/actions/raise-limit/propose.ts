@@ -16,7 +16,7 @@ import { RESOURCES } from '../../diagnose/limits/resources.ts';
 import type { Shortage } from '../../diagnose/limits/shortage.ts';
 import type { TrialProposal, TrialSubject } from '../../diagnose/restart/trial-context.ts';
 import type { TrialFacts } from '../../diagnose/restart/verdict.ts';
-import type { CandidatePlan, PlanInput, Remedy } from '../../plan/remedy.ts';
+import type { PlanInput, Remedy } from '../../plan/remedy.ts';
 import { OUTGROWN, planTrial } from '../../plan/trials.ts';
 import { type Params, raiseLimitParams } from './params.ts';
 
@@ -138,7 +138,7 @@ const comparisonFor = (
  * Plans the trial for one step of the policy. There is no plan without a shortage, if a leak explains the lack of
  * memory, if no symptom could show an improvement, or if the step is only for the other resource.
  */
-const planFor = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] => {
+const planFor = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
   const { trial, policy, incident } = problem;
   const shortage = trial?.shortage ?? trial?.suspected;
   const policyStep = policy.spec.actions[step.index];
@@ -169,13 +169,10 @@ const planFor = (problem: PlanInput, step: PlanStep): readonly CandidatePlan[] =
     container,
     workload: subject.workload,
     suspicion: suspicionOf(problem, shortage),
-  })
-    .map(withReachableGoal)
-    .map((plan) => (shortage.isUnlikely ? { ...plan, ranking: { isLastResort: true } } : plan));
+  }).map(withReachableGoal);
 };
 
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'Repeated OOM kills, also suspected ones of worker processes, or a slow workload whose pods are at or near their CPU limit, unless a leak, a change or a dependency explains it.',
-  treats: 'Trial',
   propose: (problem, steps) => steps.flatMap((step) => planFor(problem, step)),
 };

@@ -29,7 +29,6 @@ const isDue = (plan: Plan, { records = [] }: PlanInput): boolean => {
 
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'Each container whose memory nears its limit.',
-  treats: 'Pod',
   propose: (problem, [step]) =>
     leaksFor(problem, step)
       .filter(({ plan }) => isDue(plan, problem))

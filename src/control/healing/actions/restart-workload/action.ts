@@ -227,7 +227,6 @@ export const restartWorkload: Action<'restartWorkload', z.output<typeof params>>
   id: 'restartWorkload',
   title: 'Replaces one pod as a trial, and then the others if that helped.',
   fits: 'A workload whose pods once served and now fail, hang or stay unready, if no deploy, overload or failing dependency explains it. Also its one bad replica, its stuck backend, and the pod that keeps a corrected StatefulSet waiting.',
-  treats: 'Trial',
   propose: (problem, [step]) => {
     const proposal = problem.trial?.restart.proposal;
     return proposal ? planTrial(problem, step, proposal) : [];

@@ -8,7 +8,7 @@ import type { Plan, PlanStep } from '../../../../base/domain/actions/healing.ts'
 import { haveFailuresEnded } from '../../../../base/domain/evidence/evidence.ts';
 import { attemptsOf, deadlockIn, planForCause, planOn } from '../../plan/candidates.ts';
 import { planForLeaks } from '../../plan/leaks.ts';
-import type { CandidatePlan, PlanInput, Remedy, Steps } from '../../plan/remedy.ts';
+import type { PlanInput, Remedy, Steps } from '../../plan/remedy.ts';
 import { isGuess, isLeftToTrial } from '../../plan/trials.ts';
 
 /** After these phases nobody knows that another restart would help. A rejection is left to the guard `notRejected`. */
@@ -44,7 +44,7 @@ const forDeadlock = (problem: PlanInput, step: PlanStep): readonly Plan[] => {
 };
 
 /** Plans the restart of the pod at the root of a symptom, unless a trial covers that question. */
-const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] => {
+const forSymptom = (problem: PlanInput, steps: Steps): readonly Plan[] => {
   // The kubelet has already restarted a crashing container, without success. So in a crash loop the confirmed diagnoses
   // are hidden from `planForCause`.
   const isCrashing = problem.diagnoses.some(({ cause }) => cause === 'CrashLoop');
@@ -52,24 +52,17 @@ const forSymptom = (problem: PlanInput, steps: Steps): readonly CandidatePlan[] 
     .flatMap((step) => planForCause(isCrashing ? { ...problem, diagnoses: [] } : problem, step))
     .filter((plan) => !isLeftToTrial(problem, plan))
     // A pod that is not Ready fails no requests, because it gets none.
-    .filter((plan) => !(isGuess(problem, plan) && haveFailuresEnded(plan.diagnosis.evidence)))
-    .map((plan) => ({ ...plan, ranking: { isGuess: isGuess(problem, plan) } }));
-  // While a release is a suspect, the guards refuse an automatic restart. So it is also offered for approval, as a last
-  // resort in case the release cannot be undone.
+    .filter((plan) => !(isGuess(problem, plan) && haveFailuresEnded(plan.diagnosis.evidence)));
+  // While a release is a suspect, the guards refuse an automatic restart. So it is also offered for approval, in
+  // case the release cannot be undone.
   const despiteRelease = plans.find(({ diagnosis }) => diagnosis.fault?.release);
   // No second plan is needed without a suspect release, in a dry run, or if the plan asks for approval anyway.
   if (!despiteRelease?.live || despiteRelease.needsApproval) return plans;
-  const lastResort = {
-    ...despiteRelease,
-    needsApproval: true,
-    ranking: { ...despiteRelease.ranking, isLastResort: true },
-  };
-  return [...plans, lastResort];
+  return [...plans, { ...despiteRelease, needsApproval: true }];
 };
 
 export const proposal: Omit<Remedy, 'id'> = {
   fits: 'The pod at the root of a symptom, the pod that blocks the others in a deadlock, and a leaking pod whose time to OOM is within the horizon. Where a leak needs approval, it asks as soon as the leak is established.',
-  treats: 'Pod',
   propose: (problem, steps) => [
     ...forSymptom(problem, steps),
     ...forDeadlock(problem, steps[0]),

@@ -133,7 +133,6 @@ export const runbook: Action<'runbook', Params> = {
   id: 'runbook',
   title: 'Runs a Job of your own, made from a CronJob.',
   fits: 'Nothing by itself: only a rule runs it, when a trigger that it names fires.',
-  treats: 'Pod',
   propose: () => [],
   params,
   rbac: [],

@@ -21,7 +21,7 @@ import { isHomeostatChange } from '../../../../base/domain/diagnosis/change.ts';
 import { BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
-import { attemptsOf, wasTried } from '../../plan/candidates.ts';
+import { attemptsOf, onlyAutomatic, wasTried } from '../../plan/candidates.ts';
 import type { ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { revertFor, takingBack } from '../revert/propose.ts';
 import { needsUndo, Scope } from '../revert/scope.ts';
@@ -36,10 +36,6 @@ interface Writers {
   /** Missing too if the operator stores no values. */
   readonly revert: PlanStep | undefined;
 }
-
-/** Keeps the plans that need no approval, and marks them to be refused if the guards find that they do. */
-const onlyAutomatic = (plans: readonly Plan[]): readonly Plan[] =>
-  plans.filter((plan) => !plan.needsApproval).map((plan) => ({ ...plan, isOnlyAutomatic: true }));
 
 /** Forgets the attempts that were not about this suspect: those from before it, and those that a deploy interrupted. */
 const sinceSuspect = (problem: PlanInput, { suspect }: Scope): PlanInput => ({
@@ -192,4 +188,4 @@ export const proposeForRule = (problem: PlanInput, step: PlanStep): readonly Pla
 };
 
 /** What the two actions share. The planner calls `propose` once, with the steps of both and the mode of the policy. */
-export const undo: Omit<Remedy, 'id' | 'fits'> = { treats: 'Undo', propose };
+export const undo: Pick<Remedy, 'propose'> = { propose };

@@ -116,7 +116,8 @@ const mayYetShowOtherCause: Test = (input, candidate) => {
 
 /** Returns how long after the onset a trial waits. */
 const waitMsOf = (input: RestartFacts, candidate: RestartCandidate): number => {
-  if (warningOf(input, candidate)) return DOUBT_MS;
+  // After an undo, an approver is at work already, and gets the next step with its warning.
+  if (!input.isPastUndo && warningOf(input, candidate)) return DOUBT_MS;
   if (!mayYetShowOtherCause(input, candidate)) return 0;
   // A server that is not known to be Ready gets the time for a failover.
   return (candidate.unreached ?? 'Ready') === 'Ready' ? SETTLE_MS : 2 * SETTLE_MS;

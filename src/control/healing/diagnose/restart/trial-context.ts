@@ -57,6 +57,8 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly affected: readonly TrialSubject[];
   /** A release, a setting or a flag probably explains the fault, and its undo has not had its turn. */
   readonly isExplainedByChange: boolean;
+  /** The undo has had its turn on the ladder. */
+  readonly isPastUndo: boolean;
   /** A lead names a pod or a workload that no suspect change has singled out, and none of them came with the fault. */
   readonly leadOutweighsChanges: boolean;
   /** An object that may affect the workload was edited just before the fault, and that edit has not been ruled out. */
@@ -240,6 +242,7 @@ export const trialContextOf = (
     affected: [...symptomsByWorkload.keys()].flatMap((uid) => subjectOf(uid) ?? []),
     isExplainedByChange:
       !isPastUndo && isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
+    isPastUndo,
     leadOutweighsChanges: leadOutweighsChanges(assessedCase, subject),
     followsEdit: !isPastUndo && followsEdit(assessedCase, subject),
     isShownAsVictim:

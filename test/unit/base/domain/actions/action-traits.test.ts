@@ -58,12 +58,6 @@ it('is what other code reads, instead of the name of an action', () => {
   expect(places.filter((place) => !found.some((line) => place.test(line)))).toEqual([]);
 });
 
-it.each(actions)('agrees with how the planner ranks $id', ({ id, treats }) => {
-  const { role } = traitsOf(id);
-  expect(role === 'Trial').toBe(treats === 'Trial');
-  expect(role === 'Undo').toBe(treats === 'Undo');
-});
-
 it.each(Object.entries(UNDO_OF))('has an undo that writes %s', (writes, id) => {
   expect(traitsOf(id)).toMatchObject({ role: 'Undo', writes });
 });

@@ -1,85 +1,85 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, it } from 'vitest';
+import { stepMode } from '../../../../../src/api/step-mode.ts';
 import { modeOfPlan } from '../../../../../src/base/domain/actions/healing.ts';
-import type { WeighedChange } from '../../../../../src/base/domain/diagnosis/changes/verdict.ts';
 import { planOn } from '../../../../../src/control/healing/plan/candidates.ts';
 import { plansFor } from '../../../../../src/control/healing/plan/planner.ts';
-import type {
-  ChangeContext,
-  PlanInput,
-  Remedy,
-} from '../../../../../src/control/healing/plan/remedy.ts';
+import type { PlanInput, Remedy } from '../../../../../src/control/healing/plan/remedy.ts';
 import { NOW, plan, policy } from '../../safety/valid-input.ts';
 
-const remedy = (id: string, treats: Remedy['treats'], own = {}): Remedy => ({
+const remedy = (id: string, own = {}): Remedy => ({
   id,
-  treats,
   fits: '',
   propose: (problem, [step]) =>
-    planOn(problem, step, plan.diagnosis).map((each) => ({ ...each, ...own })),
+    planOn(
+      { ...problem, mode: stepMode(problem.mode, problem.policy, id) },
+      step,
+      plan.diagnosis,
+    ).map((each) => ({ ...each, ...own })),
 });
-const [pod, release, change] = [
-  remedy('restart', 'Pod'),
-  remedy('rollback', 'Release'),
-  remedy('revert', 'Change'),
-];
-const all = [pod, release, change];
-const guess = { ...plan.diagnosis };
-const guessed = remedy('restart', 'Pod', { diagnosis: guess });
-const lastResort = remedy('restart', 'Pod', { ranking: { isLastResort: true } });
+const pod = remedy('restart');
+const trial = remedy('restartWorkload', { trial: {} });
+const limit = remedy('raiseLimit', { trial: {} });
+const release = remedy('rollback');
+const change = remedy('revert', { revert: {} });
+const all = [pod, trial, limit, release, change];
 
-const released = (releaseVerdict: PlanInput['releaseVerdict']) => ({
-  releaseVerdict,
-  suspects: [{ change: { kind: 'Template' } } as WeighedChange],
-});
+const suspect = (verdict: string) => ({ suspects: [{ verdict }] as never });
+const facts = (own: object) => ({ trial: { pods: [], restart: {}, ...own } as never });
+const readyPod = { pods: [{ uid: plan.target.pod.uid, ready: true }] };
 
 it.each<[string, readonly Remedy[], Partial<PlanInput>, string]>([
-  ['the order of the policy', [pod, release], {}, 'restart rollback'],
-  ['a suspect change', all, {}, 'revert'],
-  ['a suspect release too', all, released('Suspect'), 'revert rollback'],
-  ['a proven release', all, released('Cause'), 'rollback revert'],
-  ['a pending verdict', all, released('Pending'), 'restart rollback'],
   [
-    'a deploy with settings',
-    [release, remedy('revert', 'Change', { ranking: { needsNoVerdict: true } })],
-    released('Pending'),
-    'revert rollback',
+    'every rung',
+    [pod, trial, limit, change],
+    { ...suspect('Possible'), ...facts({ shortage: {} }) },
+    'revert raiseLimit restart? restartWorkload',
   ],
+  ['a suspected limit', [pod, trial, limit], facts({}), 'restart raiseLimit restartWorkload'],
+  [
+    'an unlikely limit, and a Ready pod',
+    [pod, trial, limit],
+    facts({ ...readyPod, suspected: { isUnlikely: true } }),
+    'restartWorkload raiseLimit restart',
+  ],
+  ['evidence against a change', [pod, change], suspect('Likely'), 'revert'],
   [
     'a change without a way back',
-    [pod, remedy('revert', 'Change', { ranking: { isImpossible: true } })],
-    {},
+    [pod, remedy('revert', { revert: { refusal: 'lost' } })],
+    suspect('Likely'),
     'restart revert',
   ],
-  ['a pending revert in Auto', all, { ...released('Cause'), pendingAction: 'revert' }, 'rollback'],
   [
-    'a pending revert in Approve',
-    all,
-    { ...released('Cause'), pendingAction: 'revert', mode: 'Approve' },
-    '',
-  ],
-  ['an Incident without a status', all, { changes: {} as ChangeContext }, 'revert'],
-  ['a last resort', [lastResort, release], released('Suspect'), 'rollback restart'],
-  ['a last resort beside a proven release', [lastResort, release], released('Cause'), 'rollback'],
-  ['a guess alone', [guessed], { unconfirmed: [guess] }, 'restart'],
-  ['a guess beside a confirmed cause', [guessed, release], { unconfirmed: [guess] }, 'rollback'],
-  ['a pending request in Auto', [pod, release], { pendingAction: 'restart' }, 'rollback'],
-  [
-    'a pending request in Approve',
-    [pod, release],
-    { pendingAction: 'restart', mode: 'Approve' },
-    '',
-  ],
-  [
-    'a pending request and a suspect change',
-    all,
-    { pendingAction: 'restart', mode: 'Approve' },
+    'a revert that made things worse',
+    [pod, release, remedy('revert', { revert: {}, takesBack: 'a' })],
+    {},
     'revert',
   ],
+  [
+    'a release that may yet be proven bad',
+    [pod, release],
+    { mode: 'Approve', releaseVerdict: 'Pending' },
+    'rollback?',
+  ],
+  [
+    'a release that stays a suspect',
+    [pod, release],
+    { mode: 'Approve', releaseVerdict: 'Suspect' },
+    'rollback? restart?',
+  ],
+  [
+    'a cause outside the change',
+    [trial, change],
+    facts({ restart: { proposal: { precedesUndo: true } } }),
+    'restartWorkload revert',
+  ],
+  ['a request to undo in Auto', all, { pendingAction: 'revert' }, 'rollback'],
+  ['a request to undo in Approve', all, { pendingAction: 'revert', mode: 'Approve' }, ''],
+  ['a request to restart', [pod, trial, release], { pendingAction: 'restart' }, 'rollback'],
   ['mode Observe', all, { mode: 'Observe' }, ''],
-])('ranks remedies, however they are registered: %s', (_, remedies, patch, expected) => {
-  const actions = all.map(({ id }) => ({ name: id, [id]: {} }));
+])('orders the plans, and marks those that ask: %s', (_, remedies, patch, expected) => {
+  const actions = all.map(({ id }) => ({ name: id.toLowerCase(), [id]: {} }));
   const problem: PlanInput = {
     nowMs: NOW,
     policy: policy({ actions }),
@@ -90,13 +90,13 @@ it.each<[string, readonly Remedy[], Partial<PlanInput>, string]>([
   for (const order of [remedies, remedies.toReversed()])
     expect(
       plansFor(order, problem)
-        .map(({ step }) => step.action)
+        .map(({ step, needsApproval }) => step.action + (needsApproval ? '?' : ''))
         .join(' '),
     ).toBe(expected);
 });
 
 it.each([
-  ['Auto', 'Approve', ['restart Auto', 'rollback Approve']],
+  ['Auto', 'Approve', ['rollback Approve', 'restart Auto']],
   ['DryRun', 'Auto', ['rollback Auto']],
   ['DryRun', 'Observe', ['restart DryRun']],
 ])('plans a restart in mode %s and a rollback in mode %s', (first, second, expected) => {
