@@ -90,9 +90,14 @@ export const LOGGED = [
   logged('', 'limitranges', 'LimitRange'),
   logged('', 'nodes', 'Node'),
   logged('', 'resourcequotas', 'ResourceQuota'),
+  {
+    ...logged('autoscaling', 'horizontalpodautoscalers', 'HorizontalPodAutoscaler'),
+    version: 'v2',
+  },
   logged('gateway.networking.k8s.io', 'httproutes', 'HTTPRoute'),
   logged('networking.k8s.io', 'ingresses', 'Ingress'),
   logged('networking.k8s.io', 'networkpolicies', 'NetworkPolicy'),
+  logged('policy', 'poddisruptionbudgets', 'PodDisruptionBudget'),
   { ...logged('traefik.io', 'ingressroutes', 'IngressRoute'), version: 'v1alpha1' },
 ] as const;
 

@@ -352,9 +352,9 @@ export const trimmed = <T extends object>({ group, resource }: Collection, raw: 
   return trim === undefined ? raw : (trim(raw) as T);
 };
 
-/** Of the managed fields, those of `spec` are parsed, to be summarized. */
+/** Of the managed fields, those of `spec` and `metadata` are parsed, to be summarized. */
 const WITH_MANAGERS: Unread = {
-  metadata: { managedFields: { fieldsV1: members('f:metadata', 'f:status') } },
+  metadata: { managedFields: { fieldsV1: members('f:status') } },
 };
 
 const identityOf = (raw: object, ...more: readonly string[]): Fields => ({

@@ -37,7 +37,10 @@ const AROUND_PODS: readonly ResourceType[] = [
     ({ kind }) => kind !== 'Pod' && kind !== 'Namespace',
   ),
   // The role `view` does not cover them, and a scan reads other projects' kinds only where they are installed.
-  ...LOGGED.filter(({ kind }) => kind !== 'IngressRoute'),
+  ...LOGGED.filter(({ kind }) => kind !== 'IngressRoute').filter(
+    // These are read with their status later.
+    ({ kind }) => !PLATFORM_KINDS.some((each) => each.kind === kind),
+  ),
 ];
 
 export const SCANNED_PLATFORM_KINDS: readonly ResourceType[] = [

@@ -246,6 +246,8 @@ export class ChangeLog {
     );
     const versions = [before.snapshot, this.snapshot(object)] as const;
     for (const { change, scopes } of changesBetween(resource, object, versions, unseen)) {
+      // A saved version may lack these fields, or the managers that tell a setting from a controller's note.
+      if (change.kind === 'Settings') continue;
       // Removing a field leaves the time of an earlier write.
       const isDated = change.earliestMs === undefined && change.atMs > before.readMs - 1_000;
       const own = known.filter(({ kind }) => kind === change.kind);
@@ -375,7 +377,9 @@ export class ChangeLog {
       .in(namespace)
       .findLast(
         ({ change: { object }, scopes }) =>
-          object.name === name && object.kind === kind && scopes[0]?.workload === workload,
+          object.name === name &&
+          object.kind === kind &&
+          (!workload || scopes[0]?.workload === workload),
       );
   }
 

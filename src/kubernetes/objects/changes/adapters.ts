@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-/** One adapter for each kind of change: which fields of an object count, and which workloads they concern. */
+/**
+ * One adapter for each kind of change: which fields of an object it covers, and which workloads they concern. What no
+ * other adapter of an object covers is a change of the kind `Settings`.
+ */
 
 import type { Selector } from '../../../base/domain/cluster/label-selector.ts';
+import { FLOOR } from '../../../base/domain/cluster/marks.ts';
 import { WORKLOAD_KINDS } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { ChangeKind } from '../../../base/domain/diagnosis/change.ts';
 import { digest } from '../../../base/domain/runtime/hash-name.ts';
+import { parseJson } from '../../../base/domain/runtime/json.ts';
 import { ARGO_HASH } from '../argo-rollout.ts';
 import { configurationOf, settingsOf } from '../configuration.ts';
 import { isControlPlane, nodeFacts } from '../placement.ts';
+import { controllerOf } from '../pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../raw-json.ts';
 import {
   type Backend,
@@ -17,7 +23,16 @@ import {
   ingressRouteBackends,
 } from '../route-backends.ts';
 import { selectingService, selectorAt } from '../selecting-facts.ts';
-import { type Fields, type Group, groupOf, shown } from './fields.ts';
+import {
+  type Fields,
+  fieldsExcept,
+  type Group,
+  groupOf,
+  type Members,
+  shown,
+  summarized,
+} from './fields.ts';
+import { isByAuthor, isByTool, metadataGroup } from './metadata.ts';
 
 /** What an object applies to, where its kind and name do not say. */
 export interface Scope {
@@ -33,8 +48,10 @@ export interface Scope {
 
 export interface Adapter {
   readonly kind: ChangeKind;
-  /** The paths in `managedFields` whose managers may have made a change. */
-  readonly managed: readonly (readonly string[])[];
+  /** Returns whether the manager of an entry of `managedFields` may have made a change. */
+  isWriter(entry: unknown): boolean;
+  /** It reports nothing when its object is deleted, or created again with the same fields. */
+  readonly onlyUpdates?: true;
   /** Its managers write much else, so the time of their last write does not show an earlier change. */
   readonly needsPrevious?: true;
   /** Its `spec` is kept, for the command that restores it. */
@@ -45,7 +62,13 @@ export interface Adapter {
 
 const MAX_CONTAINERS = 6;
 const MAX_BACKENDS = 32;
-const SPEC = [['f:spec']];
+
+const manages =
+  (...paths: readonly (readonly string[])[]) =>
+  (entry: unknown): boolean =>
+    paths.some((path) => at(entry, 'fieldsV1', ...path) !== undefined);
+
+const managesSpec = manages(['f:spec']);
 
 const byName = (items: readonly unknown[]): Group =>
   Object.fromEntries(items.map((each) => [textAt(each, 'name'), digest(each)]));
@@ -79,6 +102,7 @@ const containerFields = (path: string, container: unknown): Fields => {
       ...Object.fromEntries(resources),
       ...membersOf(container, 'name', 'image', 'resources', 'env'),
     },
+    [`${path}.resources`]: groupOf(at(container, 'resources'), digest, ['requests', 'limits']),
     [`${path}.env`]: byName(listAt(container, 'env')),
   };
 };
@@ -106,7 +130,7 @@ const templateScope = (pod: unknown, namespace: string): Scope => {
 const template: Adapter = {
   scope: (raw) => templateScope(at(raw, 'spec', 'template'), textAt(raw, 'metadata', 'namespace')),
   kind: 'Template',
-  managed: [['f:spec', 'f:template']],
+  isWriter: manages(['f:spec', 'f:template']),
   needsPrevious: true,
   fields: (raw) => {
     const [metadata, spec] = ['metadata', 'spec'].map((part) => at(raw, 'spec', 'template', part));
@@ -133,7 +157,7 @@ const jobTemplate: Adapter = {
       at(raw, 'spec', 'jobTemplate', 'spec', 'template'),
       textAt(raw, 'metadata', 'namespace'),
     ),
-  managed: [['f:spec', 'f:jobTemplate']],
+  isWriter: manages(['f:spec', 'f:jobTemplate']),
   fields: (raw) =>
     Object.fromEntries(
       Object.entries(template.fields(Object(at(raw, 'spec', 'jobTemplate')))).map(
@@ -144,23 +168,30 @@ const jobTemplate: Adapter = {
 
 const replicas: Adapter = {
   kind: 'Replicas',
-  managed: [['f:spec', 'f:replicas']],
+  isWriter: manages(['f:spec', 'f:replicas']),
+  onlyUpdates: true,
   needsPrevious: true,
   fields: (raw) => ({ spec: { replicas: shown(at(raw, 'spec', 'replicas') ?? 1) } }),
 };
 
 const configMap: Adapter = {
   kind: 'ConfigMap',
-  managed: [['f:data'], ['f:binaryData']],
+  isWriter: manages(['f:data'], ['f:binaryData']),
   fields: (raw) => ({ data: groupOf(at(raw, 'data')), binaryData: groupOf(at(raw, 'binaryData')) }),
 };
 
 const portText = (port: unknown): string =>
   `${at(port, 'port')}:${at(port, 'targetPort') ?? at(port, 'port')}/${textAt(port, 'protocol') || 'TCP'}`;
 
+const portsOf = (ports: readonly unknown[]): string =>
+  summarized(
+    ports.map(portText).join(' '),
+    ports.map((port) => ['name', 'appProtocol', 'nodePort'].map((each) => at(port, each))),
+  );
+
 const service: Adapter = {
   kind: 'Service',
-  managed: SPEC,
+  isWriter: managesSpec,
   fields: (raw) => ({
     'spec.selector': groupOf(at(raw, 'spec', 'selector'), shown, [ARGO_HASH]),
     spec: {
@@ -171,7 +202,9 @@ const service: Adapter = {
         'ipFamilies',
         'ipFamilyPolicy',
       ]),
-      ports: shown(listAt(raw, 'spec', 'ports').map(portText).join(' ')),
+      ...groupOf({ ipFamilyPolicy: at(raw, 'spec', 'ipFamilyPolicy') }),
+      ...(at(raw, 'spec', 'clusterIP') === 'None' && { clusterIP: digest('None') }),
+      ports: portsOf(listAt(raw, 'spec', 'ports')),
     },
   }),
   scope: (raw) => ({ pods: selectingService(raw)?.selector }),
@@ -180,18 +213,14 @@ const service: Adapter = {
 const route = (backendsOf: (raw: object) => readonly Backend[]): Adapter => ({
   kind: 'Route',
   keepsSpec: true,
-  managed: SPEC,
+  isWriter: isByAuthor,
   fields: (raw) => ({
     spec: {
       backends: shown([...new Set(backendsOf(raw).map(backendKey))].join(' ')),
       ...groupOf(at(raw, 'spec')),
     },
     // Ingress controllers are configured by annotations.
-    'metadata.annotations': Object.fromEntries(
-      Object.entries(groupOf(at(raw, 'metadata', 'annotations'))).filter(([name]) =>
-        /ingress|nginx|haproxy|konghq/.test(name),
-      ),
-    ),
+    'metadata.annotations': metadataGroup(raw, 'annotations', isByAuthor),
   }),
   scope: (raw) => ({
     services: [...new Set(backendsOf(raw).map(({ service }) => service))].slice(0, MAX_BACKENDS),
@@ -201,7 +230,7 @@ const route = (backendsOf: (raw: object) => readonly Backend[]): Adapter => ({
 const networkPolicy: Adapter = {
   kind: 'NetworkPolicy',
   keepsSpec: true,
-  managed: SPEC,
+  isWriter: managesSpec,
   fields: (raw) => ({ spec: groupOf(at(raw, 'spec')) }),
   scope: (raw) => ({ pods: selectorAt(raw, 'podSelector') }),
 };
@@ -209,7 +238,7 @@ const networkPolicy: Adapter = {
 const quota: Adapter = {
   kind: 'Quota',
   keepsSpec: true,
-  managed: SPEC,
+  isWriter: managesSpec,
   fields: (raw) => ({
     'spec.hard': groupOf(at(raw, 'spec', 'hard'), shown),
     spec: groupOf(at(raw, 'spec'), digest, ['hard']),
@@ -221,10 +250,8 @@ const MIRRORED = /^node\.(cloudprovider\.)?kubernetes\.io\/(?!out-of-service)/;
 
 const node: Adapter = {
   kind: 'Node',
-  managed: [
-    ['f:spec', 'f:taints'],
-    ['f:spec', 'f:unschedulable'],
-  ],
+  isWriter: manages(['f:spec', 'f:taints'], ['f:spec', 'f:unschedulable']),
+  onlyUpdates: true,
   needsPrevious: true,
   fields: (raw) => ({
     spec: at(raw, 'spec', 'unschedulable') === true ? { unschedulable: shown(true) } : {},
@@ -243,17 +270,88 @@ const node: Adapter = {
   }),
 };
 
-/** By resource: the kind of its objects, and their adapters. */
+/** The minimum that its owner has set. Homeostat raises it for a while, which is no change of settings. */
+const ownMinimum = (raw: object): unknown => {
+  const minimum = at(raw, 'spec', 'minReplicas') ?? 1;
+  const floor = parseJson(textAt(raw, 'metadata', 'annotations', FLOOR) || 'null');
+  return at(floor, 'value') === minimum ? (at(floor, 'before') ?? 1) : minimum;
+};
+
+const autoscaler: Adapter = {
+  kind: 'Autoscaler',
+  isWriter: managesSpec,
+  fields: (raw) => ({
+    spec: {
+      ...groupOf(at(raw, 'spec')),
+      minReplicas: shown(ownMinimum(raw)),
+      maxReplicas: shown(at(raw, 'spec', 'maxReplicas')),
+    },
+  }),
+  scope: (raw) => ({
+    workload: ['kind', 'name'].map((each) => textAt(raw, 'spec', 'scaleTargetRef', each)).join('/'),
+  }),
+};
+
+/** The labels, the annotations, and every other field but the status and those that are covered. */
+const otherFields = (raw: object, { metadata, ...covered }: Members): Fields => {
+  // The controller that has made an object keeps its own notes there.
+  const counts = controllerOf(raw) ? isByTool : isByAuthor;
+  return {
+    ...fieldsExcept(raw, {
+      apiVersion: true,
+      kind: true,
+      metadata: true,
+      status: true,
+      ...covered,
+    }),
+    'metadata.labels': metadataGroup(raw, 'labels', counts),
+    ...(!at(metadata, 'annotations') && {
+      'metadata.annotations': metadataGroup(raw, 'annotations', counts),
+    }),
+  };
+};
+
+const budget: Adapter = {
+  kind: 'Settings',
+  isWriter: isByAuthor,
+  fields: (raw) => otherFields(raw, { spec: {} }),
+  scope: (raw) => ({ pods: selectorAt(raw, 'selector') }),
+};
+
+/** @param covered what the other adapters of the object cover */
+const settings = (covered: Members): Adapter => ({
+  kind: 'Settings',
+  isWriter: isByAuthor,
+  needsPrevious: true,
+  onlyUpdates: true,
+  fields: (raw) => otherFields(raw, covered),
+});
+
+/** `paused` and `restartAt` steer a rollout, and are no part of what is deployed. */
+const ofWorkload = settings({
+  spec: { template: true, replicas: true, paused: true, restartAt: true },
+});
+const besidesSpec = settings({ spec: true });
+const ofRoute = settings({ spec: true, metadata: { annotations: true } });
+
+/** By resource: the kind of its objects, and their adapters. The first gives the scope for all. */
 export const ADAPTERS = new Map<string, readonly [string, ...Adapter[]]>([
-  ...WORKLOAD_KINDS.map(({ resource, kind }) => [resource, [kind, template, replicas]] as const),
-  ['cronjobs', ['CronJob', jobTemplate]],
-  ['configmaps', ['ConfigMap', configMap]],
-  ['services', ['Service', service]],
-  ['ingresses', ['Ingress', route(ingressBackends)]],
-  ['httproutes', ['HTTPRoute', route(httpRouteBackends)]],
-  ['ingressroutes', ['IngressRoute', route(ingressRouteBackends)]],
-  ['networkpolicies', ['NetworkPolicy', networkPolicy]],
-  ['resourcequotas', ['ResourceQuota', quota]],
-  ['limitranges', ['LimitRange', quota]],
+  ...WORKLOAD_KINDS.map(
+    ({ resource, kind }) => [resource, [kind, template, replicas, ofWorkload]] as const,
+  ),
+  [
+    'cronjobs',
+    ['CronJob', jobTemplate, settings({ spec: { jobTemplate: { spec: { template: true } } } })],
+  ],
+  ['configmaps', ['ConfigMap', configMap, settings({ data: true, binaryData: true })]],
+  ['services', ['Service', service, besidesSpec]],
+  ['ingresses', ['Ingress', route(ingressBackends), ofRoute]],
+  ['httproutes', ['HTTPRoute', route(httpRouteBackends), ofRoute]],
+  ['ingressroutes', ['IngressRoute', route(ingressRouteBackends), ofRoute]],
+  ['networkpolicies', ['NetworkPolicy', networkPolicy, besidesSpec]],
+  ['resourcequotas', ['ResourceQuota', quota, besidesSpec]],
+  ['limitranges', ['LimitRange', quota, besidesSpec]],
+  ['horizontalpodautoscalers', ['HorizontalPodAutoscaler', autoscaler, besidesSpec]],
+  ['poddisruptionbudgets', ['PodDisruptionBudget', budget]],
   ['nodes', ['Node', node]],
 ]);

@@ -4,6 +4,7 @@
 import type { ChangedField } from '../../../base/domain/diagnosis/change.ts';
 import { digest } from '../../../base/domain/runtime/hash-name.ts';
 import { isRecord } from '../../../base/domain/runtime/json.ts';
+import { at } from '../raw-json.ts';
 
 /** By name: a digest, or a value after {@link SHOWN}. */
 export type Group = Readonly<Record<string, string>>;
@@ -11,13 +12,25 @@ export type Group = Readonly<Record<string, string>>;
 export type Fields = Readonly<Record<string, Group | string>>;
 
 const SHOWN = '=';
+/** Ends a value that is shown. A digest of what it leaves out follows. */
+const HIDDEN = '\0';
 const MAX_VALUE = 160;
 /** Of the fields of one object, as JSON. */
 const MAX_LENGTH = 1_536;
 
+const pathOf = (parent: string, name: string): string =>
+  parent === '' ? name : `${parent}.${name}`;
+
 /** Keeps a value that cannot be a credential. */
 export const shown = (value: unknown): string =>
   typeof value === 'object' || String(value).length > MAX_VALUE ? digest(value) : SHOWN + value;
+
+/** Keeps a summary, and still shows a change of the details. */
+export const summarized = (summary: string, details: unknown): string =>
+  shown(summary) + HIDDEN + digest(details);
+
+const shownIn = (kept: string | undefined): string | undefined =>
+  kept?.startsWith(SHOWN) ? kept.slice(1).split(HIDDEN)[0] : undefined;
 
 /** Makes a group of the members of an object. */
 export const groupOf = (
@@ -29,6 +42,20 @@ export const groupOf = (
     Object.entries(isRecord(value) ? value : {})
       .filter(([name, member]) => member !== undefined && !except.includes(name))
       .map(([name, member]) => [name, keep(member)]),
+  );
+
+/** Members of an object: `true` for a whole one, or else some of its own members. */
+export interface Members {
+  readonly [name: string]: true | Members;
+}
+
+/** Makes fields of everything in an object but some members. */
+export const fieldsExcept = (value: unknown, except: Members, path = ''): Fields =>
+  Object.assign(
+    { [path]: groupOf(value, digest, Object.keys(except)) },
+    ...Object.entries(except).map(([name, inner]) =>
+      inner === true ? {} : fieldsExcept(at(value, name), inner, pathOf(path, name)),
+    ),
   );
 
 const folded = (group: Group | string): string =>
@@ -59,23 +86,24 @@ const pairsOf = <T>(before: Readonly<Record<string, T>>, now: Readonly<Record<st
   );
 };
 
-const changedField = (path: string, before?: string, now?: string): ChangedField[] =>
-  before === now
-    ? []
-    : [
-        {
-          path,
-          ...(before === undefined && { how: 'added' }),
-          ...(now === undefined && { how: 'removed' }),
-          ...(before?.startsWith(SHOWN) && { from: before.slice(1) }),
-          ...(now?.startsWith(SHOWN) && { to: now.slice(1) }),
-          ...(path.endsWith('].image') && !now?.startsWith(SHOWN) && { imageHash: now }),
-        },
-      ];
+const changedField = (path: string, before?: string, now?: string): ChangedField[] => {
+  if (before === now) return [];
+  const [from, to] = [shownIn(before), shownIn(now)];
+  return [
+    {
+      path,
+      ...(before === undefined && { how: 'added' }),
+      ...(now === undefined && { how: 'removed' }),
+      ...(from !== undefined && from !== to && { from }),
+      ...(to !== undefined && from !== to && { to }),
+      ...(path.endsWith('].image') && to === undefined && { imageHash: now }),
+    },
+  ];
+};
 
 export const changedFields = (before: Fields, now: Fields): readonly ChangedField[] =>
   pairsOf(before, now).flatMap(([path, a = {}, b = {}]) =>
     typeof a === 'string' || typeof b === 'string'
       ? changedField(path, folded(a), folded(b))
-      : pairsOf(a, b).flatMap(([name, from, to]) => changedField(`${path}.${name}`, from, to)),
+      : pairsOf(a, b).flatMap(([name, from, to]) => changedField(pathOf(path, name), from, to)),
   );

@@ -29,7 +29,7 @@ const NOTES = new RegExp(
 );
 
 /** Returns whether a label or annotation is bookkeeping, whoever writes it. */
-export const isNoise = (key: string): boolean => VERSION_LABELS.includes(key) || NOTES.test(key);
+const isNoise = (key: string): boolean => VERSION_LABELS.includes(key) || NOTES.test(key);
 
 /** Returns whether an entry of `managedFields` is that of kubectl, Helm or a GitOps tool. */
 export const isByTool = (entry: unknown): boolean => {
@@ -40,9 +40,10 @@ export const isByTool = (entry: unknown): boolean => {
 /** Any other tool shows by writing the object's contents. A controller that only annotates or scales it does not. */
 export const isByAuthor = (entry: unknown): boolean =>
   isByTool(entry) ||
-  ['f:spec', 'f:data', 'f:binaryData'].some((part) =>
-    Object.keys(Object(at(entry, 'fieldsV1', part))).some((field) => field !== 'f:replicas'),
-  );
+  ['f:spec', 'f:data', 'f:binaryData'].some((part) => {
+    const fields = at(entry, 'fieldsV1', part);
+    return fields !== undefined && Object.keys(Object(fields)).join() !== 'f:replicas';
+  });
 
 /** Leaves out the noise, and what only managers that do not count have written. */
 export const metadataGroup = (

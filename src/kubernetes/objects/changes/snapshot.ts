@@ -52,7 +52,7 @@ const MAY_HAVE_TOKEN = /"(?:filters|headers|queryParams)":/;
 
 const partOf = (adapter: Adapter, raw: object): Part => {
   const writes = listAt(raw, 'metadata', 'managedFields')
-    .filter((each) => adapter.managed.some((path) => at(each, 'fieldsV1', ...path) !== undefined))
+    .filter(adapter.isWriter)
     .map((each): Write => [textAt(each, 'manager'), timeAt(each, 'time')])
     .sort(([, a], [, b]) => (a ?? 0) - (b ?? 0));
   const scope = adapter.scope?.(raw) ?? {};
@@ -113,8 +113,9 @@ export const templateIn = (snapshot: Snapshot | undefined): Pick<Version, 'scope
 /** Returns whether two versions of a workload differ only in their replicas. */
 export const isScaledCopy = (a: Snapshot, b: Snapshot): boolean => {
   const [one, other] = [a, b].map((each) => {
-    const [template, replicas] = versionsIn(each);
-    return replicas && JSON.stringify([template?.uid, template?.fields]);
+    // Only a workload has three adapters.
+    const [template, , settings] = versionsIn(each);
+    return settings && JSON.stringify([template?.uid, template?.fields, settings.fields]);
   });
   return one !== undefined && one === other;
 };
@@ -162,13 +163,13 @@ const atFirstSight = (
 };
 
 const between = (
-  { kind }: Adapter,
+  { kind, onlyUpdates }: Adapter,
   before: Version,
   now: Version,
   seen: Seen,
 ): readonly Found[] => {
   const fields = changedFields(before.fields, now.fields).slice(0, MAX.fields);
-  const isRecreated = before.uid !== now.uid && kind !== 'Replicas' && kind !== 'Node';
+  const isRecreated = before.uid !== now.uid && !onlyUpdates;
   if (fields.length === 0 && !isRecreated) return [];
   const isJustNow = (atMs: UnixMs | null): boolean =>
     atMs === null || seen.atMs - atMs < JUST_NOW_MS;
@@ -186,10 +187,8 @@ const between = (
   return [{ operation: isRecreated ? 'Recreated' : 'Updated', fields, manager, ...when }];
 };
 
-const deletion = ({ kind }: Adapter, seen: Seen): readonly Found[] =>
-  kind === 'Replicas' || kind === 'Node'
-    ? []
-    : [{ operation: 'Deleted', fields: [], manager: '', ...seen }];
+const deletion = ({ onlyUpdates }: Adapter, seen: Seen): readonly Found[] =>
+  onlyUpdates ? [] : [{ operation: 'Deleted', fields: [], manager: '', ...seen }];
 
 /** @param snapshots `undefined`: the object was not seen before, or is gone */
 export const changesBetween = (
@@ -200,12 +199,12 @@ export const changesBetween = (
 ): readonly ScopedChange[] => {
   const [, ...adapters] = ADAPTERS.get(resource) ?? [];
   const versions = snapshots.map(versionsIn);
+  // A change to a workload reaches only that workload.
+  const scopes = versions.flatMap(([first]) =>
+    first && adapters[0]?.kind === 'Template' ? {} : (first?.scope ?? []),
+  );
   return adapters.flatMap((adapter, index) => {
     const [before, now] = versions.map((each) => each[index]);
-    // A new template reaches only its own workload.
-    const scopes = [before, now].flatMap((each) =>
-      each && adapter.kind === 'Template' ? {} : (each?.scope ?? []),
-    );
     const origin = (now ?? before)?.origin;
     const found =
       now && (before ? between(adapter, before, now, seen) : atFirstSight(adapter, now, seen));

@@ -69,6 +69,102 @@ describe('the change log', () => {
     );
   });
 
+  const target = { scaleTargetRef: { kind: 'Deployment', name: 'web' }, maxReplicas: 9 };
+  const ports = { selector: app, ports: [{ port: 80 }] };
+  const budget = { selector: { matchLabels: app } };
+  const annotations = { 'example.com/mode': 'hunter2' };
+  const writtenBy = (manager: string, more: object = {}) => ({
+    manager,
+    fieldsV1: { 'f:metadata': { 'f:annotations': { 'f:example.com/mode': {} } }, ...more },
+  });
+
+  it.each<[string, WatchedResource, before: object, spec: object, meta?: object]>([
+    ['Settings spec.strategy', 'deployments', deployment(), { strategy: { type: 'hunter2' } }],
+    ['Settings metadata.labels.team', 'deployments', deployment(), {}, { labels: { team: 'a' } }],
+    ['Settings metadata.annotations.example.com/mode', 'services', ports, {}, { annotations }],
+    ['Service spec.ports', 'services', ports, { ports: [{ port: 80, name: 'hunter2' }] }],
+    [
+      'Route metadata.annotations.example.com/mode',
+      'ingresses',
+      ingress('web'),
+      {},
+      { annotations },
+    ],
+    ['Autoscaler spec.maxReplicas', 'horizontalpodautoscalers', target, { maxReplicas: 1 }],
+    ['Autoscaler spec.behavior', 'horizontalpodautoscalers', target, { behavior: 'hunter2' }],
+    ['Settings spec.minAvailable', 'poddisruptionbudgets', budget, { minAvailable: 2 }],
+  ])('sees %s of %s without its value', (expected, resource, before, spec, meta) => {
+    const { put, changes } = cluster();
+    put(resource, before);
+    put(resource, { ...before, ...spec }, meta);
+    const seen = changes.of(WEB, 0);
+    expect(seen.flatMap(({ kind, fields }) => fields.map(({ path }) => `${kind} ${path}`))).toEqual(
+      [expected],
+    );
+    expect(JSON.stringify(seen)).not.toContain('hunter2');
+  });
+
+  it.each<[string, number, object]>([
+    ['kubectl', 2, { managedFields: [writtenBy('kubectl-annotate')] }],
+    [
+      'the tool that writes the spec',
+      2,
+      { managedFields: [writtenBy('pulumi', { 'f:spec': { 'f:ports': {} } })] },
+    ],
+    ['a controller', 0, { managedFields: [writtenBy('load-balancer')] }],
+    [
+      'a scaler',
+      0,
+      { managedFields: [writtenBy('downscaler', { 'f:spec': { 'f:replicas': {} } })] },
+    ],
+    [
+      'the operator that owns the object',
+      0,
+      {
+        managedFields: [writtenBy('operator', { 'f:spec': { 'f:ports': {} } })],
+        ownerReferences: [{ apiVersion: 'a/v1', kind: 'A', name: 'a', uid: 'a', controller: true }],
+      },
+    ],
+  ])('takes an annotation that %s adds and removes for %d changes', (_, count, meta) => {
+    const { put, changes } = cluster();
+    put('services', ports, { annotations, ...meta });
+    put('services', ports);
+    expect(changes.of(WEB, 0)).toHaveLength(count);
+  });
+
+  it("ignores version labels, bookkeeping, addresses and Homeostat's own floor", () => {
+    const { put, texts } = cluster();
+    put(
+      'deployments',
+      { ...deployment(), paused: true },
+      {
+        generation: 2,
+        finalizers: ['a'],
+        labels: { 'helm.sh/chart': 'web-2', 'app.kubernetes.io/version': '2' },
+        annotations: { 'deployment.kubernetes.io/revision': '2', 'homeostat.dev/queue': 'a' },
+      },
+    );
+    put('services', { ...ports, clusterIP: '10.0.0.1', clusterIPs: ['10.0.0.1'] });
+    put('horizontalpodautoscalers', { ...target, minReplicas: 2 });
+    const floor = { 'homeostat.dev/floor': JSON.stringify({ before: 2, value: 5 }) };
+    put('horizontalpodautoscalers', { ...target, minReplicas: 5 }, { annotations: floor });
+    expect(texts()).toEqual([]);
+  });
+
+  it('makes up no change from a saved version that has only the template and the replicas', () => {
+    const { put, changes } = cluster();
+    put('deployments', { ...deployment(), minReadySeconds: 5 }, { name: 'api', labels: app });
+    const { template, replicas } = deployment();
+    const saved = { metadata: { uid: 'deployments' }, spec: { template, replicas } };
+    const before = {
+      snapshot: snapshotOf('deployments', saved),
+      readMs: START_MS,
+      savedMs: START_MS,
+    };
+    expect(changes.catchUp('deployments', { ...WEB, name: 'api' }, before)).toBe(true);
+    expect(changes.in('shop', 0)).toEqual([]);
+  });
+
   it('compares a recreated workload with the deleted one', () => {
     const { put, texts } = cluster();
     put('deployments', null);
