@@ -50,7 +50,7 @@ it('finds the new revision and the written Secret of each namespace that may be 
   ]);
   expect(changes.slice(0, 2).map((each) => [changeText(each), each.earliestMs, each.atMs])).toEqual(
     [
-      ['helm changed Helm web (revision from 1 to 2)', undefined, 1_000 * (START_S + 10)],
+      ['helm changed release web (revision from 1 to 2)', undefined, 1_000 * (START_S + 10)],
       ['Secret login was changed', 1_000 * START_S, 1_000 * (START_S + 30)],
     ],
   );

@@ -177,6 +177,10 @@ export const parseField = (stored: string): ChangedField => {
 };
 
 const SHOWN_FIELDS = 3;
+const KIND_TEXTS: Readonly<Record<string, string>> = {
+  FeatureFlag: 'feature flag',
+  Helm: 'release',
+};
 
 /** Describes a change in a clause. It takes the form in which an Incident stores changes. */
 export const changeClause = (change: {
@@ -188,7 +192,7 @@ export const changeClause = (change: {
 }): string => {
   const { kind, name, operation = 'Updated', manager, fields } = change;
   const verb = operation === 'Updated' ? 'changed' : operation.toLowerCase();
-  const object = `${kind === 'FeatureFlag' ? 'feature flag' : kind} ${name}`;
+  const object = `${KIND_TEXTS[kind] ?? kind} ${name}`;
   const shown = fields
     .slice(0, SHOWN_FIELDS)
     .concat(fields.length > SHOWN_FIELDS ? 'and more' : []);

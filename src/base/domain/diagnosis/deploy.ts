@@ -65,11 +65,13 @@ export const isDeployTool = (manager: string): boolean =>
 
 const idOf = ({ kind, namespace, name }: Origin): string => `${kind} ${namespace}/${name}`;
 
-const mayShareOrigin = ({ origin: a }: Deployer, { origin: b }: Deployer): boolean =>
+type Deployed = Pick<Deployer, 'origin'>;
+
+const mayShareOrigin = ({ origin: a }: Deployed, { origin: b }: Deployed): boolean =>
   a === undefined || b === undefined || idOf(a) === idOf(b);
 
 /** Returns whether the labels of an object name the release of a `Release`. */
-export const isOfRelease = (object: Pick<Deployer, 'origin'>, release: Deployer): boolean =>
+export const isOfRelease = (object: Deployed, release: Deployed): boolean =>
   object.origin !== undefined && mayShareOrigin(object, release);
 
 export const isSameDeployer = (a: Deployer, b: Deployer): boolean =>
