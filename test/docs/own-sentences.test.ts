@@ -82,7 +82,6 @@ const COMPARISONS: Allowance = {
 /** These do read our own messages, because a stored object has the fact only as text. Add no more. */
 const STORED_AS_TEXT: Allowance = {
   'console/page/screens/incident/screen.tsx': 1,
-  'control/incidents/text/fix-now.ts': 1,
 };
 
 const ALLOWED = Object.entries({

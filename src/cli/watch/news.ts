@@ -2,13 +2,11 @@
 /** Prints what the console shows of an Incident, and later only the parts that are new. */
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
 import type { FixView, IncidentDetail, IncidentView } from '../../console/model/incident.ts';
-import { runnable } from '../../console/reader.ts';
 import { ScreenData } from '../../console/screen-data.ts';
 import { readView } from '../../console/screens.ts';
 import type { Backend } from '../../console/server.ts';
 import type { AnyIncident } from '../../console/views/objects.ts';
 import { isFailure } from '../../control/incidents/text/facts.ts';
-import { splitFixNow } from '../../control/incidents/text/fix-now.ts';
 import type { Page } from '../page.ts';
 import type { Answer } from '../subcommand.ts';
 
@@ -34,18 +32,9 @@ const printFix = (page: Page, { what, fields, steps }: FixView): void => {
   }
 };
 
-/** Why a fix that is in prospect waits, and the command that applies it now. */
-interface Wait {
-  readonly text: string;
-  readonly commands: readonly string[];
-}
-
-/** In the message, the command would be wrapped as prose, and lack the flags that choose the cluster. */
-const waitOf = ({ reason, message }: IncidentDetail, { settings }: Source): Wait | undefined => {
-  if (reason !== WAITS) return undefined;
-  const { text, command } = splitFixNow(message);
-  return { text, commands: command === undefined ? [] : runnable(command, settings) };
-};
+/** Says why a fix that is in prospect waits. */
+const waitOf = ({ reason, message }: IncidentDetail): string | undefined =>
+  reason === WAITS ? message : undefined;
 
 const isOver = ({ state, closedMs }: IncidentDetail): boolean =>
   state.text === 'Resolved' && closedMs !== null;
@@ -78,7 +67,7 @@ const withCommands = ({ key, print }: Part, commands: readonly string[]): Part =
 const partsOf = (
   { impact, cause, error, advice, source }: IncidentDetail,
   extras: IncidentView['extras'],
-  wait: Wait | undefined,
+  wait: string | undefined,
 ): readonly Part[] => {
   const { fix, log, investigation } = extras ?? {};
   const found = Object.entries({ Impact: impact, Cause: cause, Error: error, Log: log });
@@ -90,8 +79,8 @@ const partsOf = (
       key: JSON.stringify([fix.fields, fix.steps]),
       print: (page) => printFix(page, fix),
     });
-  if (wait) parts.push(withCommands(lines('Fix', wait.text), wait.commands));
-  if ((wait?.commands ?? fix?.steps)?.length) return parts;
+  if (wait) parts.push(lines('Fix', wait));
+  if (!wait && fix?.steps?.length) return parts;
   const commands = [...advice.commands, source?.command ?? []].flat();
   return [...parts, withCommands(lines('To do', advice.text), commands)];
 };
@@ -133,7 +122,7 @@ const answerOn = async (
   const { incident, extras } = await readView('incident', params, source);
   if (incident.value === undefined) return [];
   const { plots, postMortem, approvals, outcomes, ...detail } = incident.value;
-  const wait = extras?.fix ? undefined : waitOf(incident.value, source);
+  const wait = extras?.fix ? undefined : waitOf(incident.value);
   const parts = isOver(incident.value) ? [] : partsOf(incident.value, extras, wait);
   const before = printed.get(uid);
   printed.set(uid, new Set([detail.state.text, ...parts.map(({ key }) => key)]));

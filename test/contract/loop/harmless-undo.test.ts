@@ -236,7 +236,7 @@ describe.each([
       expect(stage.incident).toBeUndefined();
       stage.kill();
       await run(200);
-      expect([undos(), stage.incident.reason]).toEqual([[], 'NoWayBack']);
+      expect([undos(), stage.incident.reason], stage.incident.message).toEqual([[], 'NoWayBack']);
     },
   );
 

@@ -159,9 +159,7 @@ it.each([
   });
   exit();
   await world.pass(8);
-  expect(world.state.incidents()[0]?.status?.message).toContain(
-    'kubectl rollout undo deployment/stock -n shop --to-revision=1',
-  );
+  expect([reasonOf(world), world.state.actions()]).toEqual(['NotCorroborated', []]);
   server.remove(kind, { namespace, name });
   await world.pass(40);
   expect([reasonOf(world), world.writes()]).toEqual(['NotCorroborated', []]);

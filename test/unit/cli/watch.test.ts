@@ -192,16 +192,16 @@ it('shows the values of a rollback to a version that it has not seen', async () 
   expect(JSON.stringify(view)).not.toContain('swordfish');
 });
 
-it('says why a rollback waits, and how to roll back now', async () => {
+it('says how to roll back pods that keep crashing, while the previous ones serve', async () => {
   const { shop, backend, incident, pass } = await start('shop');
   await pass(20_000);
   shop.startCrashingPod();
   await pass(60_000);
-  expect((await incident()).incident.value?.reason).toBe('NotCorroborated');
+  expect((await incident()).extras?.fix).toBeDefined();
   const { value } = await newsOf(backend, () => undefined, new AbortController().signal).next();
   const page = new Page({ width: 100, isColoured: false });
   value.print(page, false);
-  expect(String(page)).toMatch(/startupGrace.*\n +kubectl rollout undo .*--context=prod/s);
+  expect(String(page)).toMatch(/\n +kubectl rollout undo .*--context=prod/s);
 });
 
 it('does not date a crash back to the start of the history', async () => {

@@ -7,7 +7,9 @@
  * that contains the template. The "other half" is what the same deploy changed outside the template.
  */
 
-import { hasUpgrade, possibleMigration, provenMigration } from '../undo/changed-data.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
+import { servesSteadily } from '../../../safety/failing-pods.ts';
+import { hasUpgrade, provenMigration } from '../undo/changed-data.ts';
 import { aboutWorkload, checksOf, stoppedBy } from '../undo/checks.ts';
 import type { Writer } from '../undo/writer.ts';
 import { partOf } from './part.ts';
@@ -44,7 +46,6 @@ import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
 import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
 import { holderBlocked } from './argo.ts';
-import { manualRollback } from './by-hand.ts';
 import { maskedPatch } from './masked-patch.ts';
 import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
@@ -174,25 +175,6 @@ const ownedByGit = ({ holder, from, to, isAbort }: RollbackPlan, facts: Facts): 
   return `gets its template from ${tool}: revert the Git commit that created revision ${from.number}${images}, or set \`rollback.git\` to ${maySuspend ? 'Suspend or ' : ''}Override${trackedText(argoNameOf(holder), '. ')}`;
 };
 
-/**
- * Delays an automatic rollback while the new pods may only be slow to start. Gives the manual command if that is safe.
- */
-const stillStarting = (plan: RollbackPlan, facts: Facts): string | null => {
-  const { check, text: why } = verdictOn(facts);
-  if (facts.needsApproval === true || check !== 'SlowStart' || riskOfWaiting(facts)) return null;
-  const part = partOf(facts);
-  const mayHaveMigrated = part && (possibleMigration(part) || part.hasRunOnClaim);
-  const obstacle =
-    missingDependencies(part?.needs ?? [], facts) ??
-    optedOut(plan) ??
-    otherHalf(plan, facts) ??
-    halfWarning(plan, facts) ??
-    notRestored(plan, facts)?.text ??
-    (mayHaveMigrated ? 'may have migrated its data with this release' : undefined);
-  const next = obstacle === undefined ? manualRollback(plan, facts.workload.ref) : `It ${obstacle}`;
-  return `still serves, and is not rolled back yet: ${why}. ${next}`;
-};
-
 /** Delays an automatic rollback until the evidence against the release is complete. */
 const awaitedEvidence = (facts: Facts): string | null => {
   if (facts.rule && facts.evidence?.measures[EARLY_ALARM] && facts.needsApproval !== true)
@@ -202,6 +184,17 @@ const awaitedEvidence = (facts: Facts): string | null => {
   const { verdict, text } = verdictOn(facts);
   return verdict === 'Pending' && facts.needsApproval !== true && !riskOfWaiting(facts)
     ? `is not rolled back yet: ${text}`
+    : null;
+};
+
+/** No telemetry says when an outage has ended, so the pods must. */
+const endedOutage = ({ from }: RollbackPlan, facts: Facts): string | null => {
+  const { evidence, peers, workload, nowMs, rule } = facts;
+  if (rule || evidence?.detector !== UNAVAILABLE) return null;
+  const serving = peers.filter((pod) => servesSteadily(pod, nowMs));
+  return serving.length >= workload.desiredReplicas &&
+    serving.some(({ templateHash }) => templateHash === from.hash)
+    ? `needs no rollback: its pods of revision ${from.number} have become Ready`
     : null;
 };
 
@@ -285,6 +278,11 @@ const onPlan: readonly Precondition<RollbackParams>[] = [
     ),
   },
   {
+    title: 'For an outage: are replicas still missing, or does no new pod serve?',
+    reason: 'SignalCleared',
+    objection: withPlan(endedOutage),
+  },
+  {
     title: 'For an abort: is the update still in progress?',
     reason: 'TargetChanged',
     objection: withPlan(({ isAbort }, { record }) =>
@@ -312,16 +310,10 @@ const onPlan: readonly Precondition<RollbackParams>[] = [
 ];
 
 const reach: readonly Precondition<RollbackParams>[] = [
-  // These two come before the check on Git, whose refusal leads to a pull request.
+  // This comes before the check on Git, whose refusal leads to a pull request.
   {
     title:
-      'Without approval, while the previous pods serve: have pods that exit before they are Ready had time for the Jobs of the release, and `startupGrace`?',
-    reason: 'NotCorroborated',
-    objection: withPlan(stillStarting),
-  },
-  {
-    title:
-      'Before a request: is there no sign that the new pods will still start, such as a running migration?',
+      'Is there no sign that the new pods will still start, such as a running Job? Without approval: is `startupGrace` over?',
     reason: 'NotCorroborated',
     objection: withPlan(mayYetStart),
   },

@@ -121,18 +121,18 @@ export const doubtAboutExits = (facts: Facts): string | null => {
 };
 
 /**
- * Says why the request is delayed, as a clause about the workload; `null` if it is not. Only a request that has not
- * been made yet is delayed, and at most until the workload's progress deadline.
+ * Says why the rollback is delayed, as a clause about the workload; `null` if it is not. `startupGrace` is no evidence,
+ * and delays only an automatic rollback. A request that has not been made yet waits for the signs above, and at most
+ * until the workload's progress deadline.
  */
 export const mayYetStart = (plan: RollbackPlan, facts: Facts): string | null => {
-  const { needsApproval, record } = facts;
-  const { verdict } = verdictOn(facts);
-  const asksEarly = needsApproval === true || riskOfWaiting(facts) !== null;
+  const { verdict, check, text } = verdictOn(facts);
+  const asksEarly = facts.needsApproval === true || riskOfWaiting(facts) !== null;
+  if (check === 'SlowStart' && !asksEarly)
+    return `still serves, and is not rolled back yet: ${text}`;
   const wouldAsk = verdict === 'Pending' ? asksEarly : verdict !== 'Cause';
-  const isAlreadyRecorded = record.spec !== undefined;
-  if (!wouldAsk || isAlreadyRecorded || isPastDeadline(plan, facts)) return null;
+  if (!wouldAsk || facts.record.spec !== undefined || isPastDeadline(plan, facts)) return null;
   const why =
-    // `startupGrace` is no evidence, and delays only an automatic rollback.
     slowStart({ ...facts, params: NO_GRACE }) ??
     awaitedMigration(plan, facts) ??
     startedAfterExits(plan, facts) ??

@@ -174,7 +174,7 @@ describe('rollback', () => {
   });
 
   it.each([
-    ['has persistent data', withData],
+    ['persistent data', withData],
     ['came back', earlier({ actedAtMs: usual.nowMs, createdAtMs: usual.nowMs })],
     ['last healthy with revision 1', failing(third(600, 'one'))],
     ['last healthy with revision 1', failing(third(1.5, 'three'))],
