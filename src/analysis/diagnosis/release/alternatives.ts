@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds what else could explain a fault of a release's pods: other faults, and changes that their verdict does not clear. */
 
+import { hasOrdinals } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { FaultFacts } from '../../../base/domain/diagnosis/changes/facts.ts';
 import { AFTER_MS, BEFORE_MS } from '../../../base/domain/diagnosis/changes/timing.ts';
 import { WARM_UP } from '../../../base/domain/evidence/warm-up.ts';
@@ -222,6 +223,19 @@ const wasDown = ({ containers, history }: Neighbor, { fromMs, toMs }: Comparison
     ({ atMs }) => atMs > fromMs - LONG_STANDING_MS && atMs <= toMs + AFTER_MS.reported,
   );
 
+/**
+ * Whether a neighbor lost its pods only after the first crash of a StatefulSet that has no Ready pod. Unless the
+ * StatefulSet is known to call it, that is the outage of a client.
+ */
+const followedOutage = (other: Neighbor, { facts, comparison }: SuspectedRelease): boolean =>
+  other.isCalled !== true &&
+  comparison.fault === 'crashes' &&
+  hasOrdinals(facts.workload.kind) &&
+  facts.containers.every(({ podReady }) => !podReady) &&
+  other.history.losses.every(
+    ({ atMs }) => atMs >= comparison.fromMs || atMs <= comparison.fromMs - LONG_STANDING_MS,
+  );
+
 /** A caller cannot fail because of pods that do not serve yet. An onset in metrics is the start of an export. */
 const cameFirst = (
   { onsetMs }: Finding,
@@ -241,7 +255,8 @@ const ofDependency = (other: Neighbor, suspected: SuspectedRelease): readonly Al
   const { workload, settings } = other;
   const isKnown = other.isCalled === true;
   const name = isKnown ? `its dependency ${workload.name}` : workload.name;
-  if (wasDown(other, comparison)) return [otherFault(`${name} had no Ready pod`)];
+  if (wasDown(other, comparison) && !followedOutage(other, suspected))
+    return [otherFault(`${name} had no Ready pod`)];
   if (!isKnown && (comparison.fault === 'crashes' || comparison.fault === 'readiness')) return [];
   // The released workload's findings about its own calls are the fault to be explained, not an alternative.
   const faults = findings
