@@ -67,11 +67,12 @@ export const clearedRelease = (facts: Facts): string | null => {
   const { diagnosed, isUnconfirmed, release, evidence } = facts;
   const isCleared =
     diagnosed && mayHideRelease(diagnosed) && !isUnconfirmed && !release && !evidence?.deadlock;
-  // An operator that has not seen the previous pods has no evidence either, but may still have a strong suspect.
-  const isSuspect = facts.deploy?.suspects.some(
-    ({ type, name, verdict }) =>
-      type === 'Template' && name === facts.workload.ref.name && verdict !== 'Possible',
-  );
+  // An operator that has not seen the previous pods has no evidence either, but still suspects the release, and asks.
+  const isSuspect =
+    facts.needsApproval &&
+    facts.deploy?.suspects.some(
+      ({ type, name }) => type === 'Template' && name === facts.workload.ref.name,
+    );
   if (!isCleared || isSuspect || facts.rule) return null;
   const plan = planRollback(facts);
   return typeof plan !== 'string' && skippedBy(plan).length === 0
