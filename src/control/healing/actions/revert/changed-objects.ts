@@ -494,27 +494,9 @@ const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[]
     : [decision];
 };
 
-/**
- * Whether a change of settings or of an autoscaler is left out: it only updates a tool's records, or a controller has
- * made it in response to the deploy, and will respond to the undo too.
- */
-const isIncidental = (scope: Scope, change: ObservedChange): boolean => {
-  if (!['Settings', 'Autoscaler'].includes(change.kind)) return false;
-  const isRecord = (path: string): boolean =>
-    path.startsWith('metadata.') && isFixed(change.object.kind, path);
-  const paths = pathsOf([change]);
-  return (
-    (paths.length > 0 && paths.every(isRecord)) ||
-    (!scope.isDeployed(change) && !scope.isSuspect(change))
-  );
-};
-
 /** Returns one decision for each changed object of the scope, and for each ConfigMap that may have been pruned. */
 export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
-  const byObject = Map.groupBy(
-    scope.changes.filter((each) => !isIncidental(scope, each)),
-    ({ object }) => keyOf(object),
-  );
+  const byObject = Map.groupBy(scope.changes, ({ object }) => keyOf(object));
   const decisions = [...byObject.values()].flatMap((changes) => decideObject(scope, changes));
   // A possibly pruned ConfigMap can get several decisions. One from a logged change wins; otherwise the first does.
   const isDuplicate = ({ changed }: RevertDecision, index: number): boolean =>

@@ -13,7 +13,7 @@ import {
   type RevertProposal,
 } from '../../../../base/domain/actions/revert.ts';
 import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
-import { isRestorable } from '../../../../base/domain/cluster/restorable-kinds.ts';
+import { isRestorable, isRoute } from '../../../../base/domain/cluster/restorable-kinds.ts';
 import {
   changeClause,
   changeText,
@@ -30,17 +30,17 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { Peers } from '../../detect/investigate/peers.ts';
-import {
-  blamedIn,
-  dependentsOf,
-  dependentsText,
-  isCreatedBy,
-  sharedEdits,
-} from '../../diagnose/changes/dependents.ts';
-import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
-import { changesAddress, decisionsIn, nameOf, pathsOf } from './changed-objects.ts';
-import { changesWorkload, hasNewImage, isTarget, needsUndo, type Scope } from './scope.ts';
+import { failingIn, obstacleForHelm, obstacleIn, refusalForDependents } from '../undo/obstacles.ts';
+import {
+  changesAddress,
+  decisionsIn,
+  nameOf,
+  pathsOf,
+  type RevertDecision,
+} from './changed-objects.ts';
+import { throughHelm } from './helm-proposal.ts';
+import { changesWorkload, isTarget, needsUndo, type Scope } from './scope.ts';
 
 const MAX_SUMMARY = 400;
 
@@ -151,93 +151,10 @@ const isNamedByKubernetes = (scope: Scope): boolean => {
   );
 };
 
-/** The workloads that the diagnosis blames, as `Kind/name`. */
-const failingIn = ({ suspect, context }: Scope) => blamedIn(context.weighed, suspect);
-
-/** The refusal for the workloads that would stay, and have come to depend on what goes back. */
-const refusalForDependents = (scope: Scope, nowMs: UnixMs) => {
-  const { state, versions } = scope.context;
-  const goingBack = scope.changes
-    .filter((each) => each.kind === 'Template' && needsUndo(each))
-    .map(({ object }) => keyOf(object));
-  const dependents = dependentsOf(sharedEdits(scope.changes), [...failingIn(scope), ...goingBack], {
-    changes: state.changes,
-    incidents: state.incidents(scope.first.ref.namespace),
-    versions,
-    nowMs,
-  });
-  // Whether the dependents came with the undone deploys, so that the deploy tool's own undo covers them.
-  const ownsDependents = dependents.every((dependent) => {
-    const last = scope.log.findLast(
-      (each) => each.kind === 'Template' && keyOf(each.object) === keyOf(dependent.workload),
-    );
-    return last
-      ? scope.isDeployed(last)
-      : scope.deploys.some((each) => isCreatedBy(dependent, each));
-  });
-  const refusal = dependentsText(dependents);
-  return refusal && { refusal, dependents, ownsDependents };
-};
-
-/** Whether the deploy has given a workload a new image, and a new pod has run on a writable volume. */
-const mayHaveConvertedData = (scope: Scope, workload: WorkloadFacts): boolean =>
-  scope.changes.some((each) => changesWorkload(each, workload) && hasNewImage(each)) &&
-  scope
-    .podsOf(workload)
-    .some(
-      ({ facts }) =>
-        facts.writableVolume &&
-        facts.phase !== 'Pending' &&
-        facts.createdAtMs > scope.suspected.fromMs - ROUNDING_MS,
-    );
-
-const isWorkloadDeletion = ({ context }: Scope, change: ObservedChange): boolean =>
-  change.kind === 'Template' &&
-  isRemoval(change) &&
-  context.state.changes.snapshot(change.object) === undefined;
-
-const hasCrashedSinceDeploy = (scope: Scope): boolean =>
-  scope
-    .podsOf(scope.first)
-    .flatMap(({ facts }) => facts.containers)
-    .some(({ lastTermination }) => (lastTermination?.finishedAtMs ?? 0) > scope.suspected.fromMs);
-
-/**
- * Says why the revert is refused as a whole, even if each object could be restored.
- * @param leftChanges the changes of the undone deploys that would stay
- */
-const obstacleIn = (
-  scope: Scope,
-  workloads: readonly WorkloadFacts[],
-  leftChanges: readonly ObservedChange[],
-): string | undefined => {
-  const nonTarget = workloads.find((each) => !isTarget(scope, each));
-  if (nonTarget)
-    return `${nonTarget.ref.kind} ${nonTarget.ref.name} would have to go back too, and is no target of the policy`;
-  // The first workload and its twins are not refused here: the preconditions check their data more exactly.
-  const database = workloads.find(
-    (each) =>
-      each !== scope.first && !scope.isChangedAlike(each) && mayHaveConvertedData(scope, each),
-  );
-  if (database)
-    return `${database.ref.name} would have to go back too, and its new image may have converted the data on its volume`;
-  const isNeeded = (change: ObservedChange): boolean =>
-    scope.isSuspect(change) ||
-    workloads.some((each) => scope.needs(each).hosts.has(change.object.name));
-  const deleted = leftChanges.find((each) => isWorkloadDeletion(scope, each) && isNeeded(each));
-  if (deleted) return `${nameOf(deleted)} was deleted, and a revert creates no workload`;
-  const maintenance = scope.changes
-    .flatMap(({ fields }) => fields)
-    .find(({ path, how }) => how !== 'removed' && isMaintenanceSwitch(path));
-  // A maintenance mode rejects requests, but crashes no pod. So after a crash, the setting is treated like any other.
-  return maintenance && !hasCrashedSinceDeploy(scope)
-    ? `${maintenance.path} looks like the switch of a maintenance mode, so the failures are taken as intended`
-    : undefined;
-};
-
 /**
  * New pods must find their configuration, so that goes first, and the suspect's pods are the most urgent. A Service
- * that has changed together with its pods goes last, so that it selects the present pods until then.
+ * that has changed together with its pods follows them, so that it selects the present pods until then. A route goes
+ * last, once its Service is back.
  */
 const WRITE_ORDER = {
   suspectConfiguration: 0,
@@ -245,11 +162,13 @@ const WRITE_ORDER = {
   firstWorkload: 2,
   otherWorkload: 3,
   serviceAfterPods: 4,
+  route: 5,
 } as const;
 
 const inOrder = (scope: Scope, objects: readonly ChangedObject[]): readonly ChangedObject[] => {
   const followsPods = scope.suspect.change.kind !== 'Service' && scope.changes.some(changesAddress);
   const rankOf = ({ object }: ChangedObject): number => {
+    if (isRoute(object.kind)) return WRITE_ORDER.route;
     if (object.kind !== 'ConfigMap' && object.kind !== 'Service')
       return changesWorkload({ object }, scope.first)
         ? WRITE_ORDER.firstWorkload
@@ -269,7 +188,9 @@ const describeDeploy = (scope: Scope): Pick<RevertProposal, 'summary' | 'deploy'
   const last = scope.deploys.at(-1) ?? first;
   const { manager, origin, toMs } = last;
   const count = scope.deploys.length;
-  const changes = scope.changes.filter((each) => needsUndo(each) || scope.isSuspect(each));
+  const changes = scope.changes.filter(
+    (each) => (needsUndo(each) && each.kind !== 'Release') || scope.isSuspect(each),
+  );
   const summary = changes.map(changeText).join(' and ').slice(0, MAX_SUMMARY);
   // `kubectl scale` has the same field manager as a server-side apply.
   const isScaledByHand = manager === 'kubectl' && changes.every(({ kind }) => kind === 'Replicas');
@@ -315,10 +236,44 @@ const workersAmong = (scope: Scope, workloads: readonly WorkloadFacts[]) => {
   return workers.length > 0 && { workers: workers.map(({ ref }) => keyOf(ref)) };
 };
 
+/** Says which workload the deploys have deleted, if it is a suspect or a restored workload calls it. */
+const deletedWorkload = (scope: Scope, workloads: readonly WorkloadFacts[]) => {
+  const deleted = scope.deployed.find(
+    (change) =>
+      change.kind === 'Template' &&
+      isRemoval(change) &&
+      scope.context.state.changes.snapshot(change.object) === undefined &&
+      (scope.isSuspect(change) ||
+        workloads.some((each) => scope.needs(each).hosts.has(change.object.name))),
+  );
+  return deleted
+    ? {
+        refusal: `${nameOf(deleted)} was deleted, and a revert creates no workload`,
+        unrestorable: keyOf(deleted.object),
+      }
+    : {};
+};
+
+/** Warns of each suspect that stays. A newly created ConfigMap is none, as it acts only through a template. */
+const otherCauses = (rows: readonly IncidentChange[], restoredKeys: ReadonlySet<string>) =>
+  rows
+    .filter((each) => !restoredKeys.has(keyOf(each)))
+    .filter(({ type, operation }) => type !== 'ConfigMap' || operation !== 'Created')
+    .map((each) =>
+      because('OtherCause', `it may also be because ${changeClause({ ...each, fields: [] })}`),
+    );
+
 /**
- * Builds the proposal, or one with a refusal if there is no way back. Returns `undefined` if a revert is beside the
- * point: the suspect is of a kind that is never written, no possible cause would go back, or someone has changed a
- * suspect again.
+ * Whether an undo is about this kind of suspect. A NetworkPolicy or a quota is a decision of its own, and what no
+ * writer restores by itself counts only as a part of a deploy.
+ */
+const isUndoable = ({ suspect: { change }, suspected }: Scope): boolean =>
+  isRestorable(change.object.kind) ||
+  (['Secret', 'Release', 'Settings'].includes(change.kind) && isDeployTool(suspected.manager));
+
+/**
+ * Builds the proposal for our patches, or else for the approver's `helm`, or else one with a refusal. Returns
+ * `undefined` if an undo is beside the point: no possible cause would go back, or someone has changed a suspect again.
  * @param rows the suspects of the Incident
  */
 export const proposalFor = (
@@ -326,7 +281,7 @@ export const proposalFor = (
   rows: readonly IncidentChange[],
   nowMs: UnixMs,
 ): RevertProposal | undefined => {
-  if (!isRestorable(scope.suspect.change.object.kind)) return undefined;
+  if (!isUndoable(scope)) return undefined;
   const decisions = decisionsIn(scope);
   const causes = scope.changes.filter((each) => changesBehaviour(scope, each));
   if (causes.length === 0 || decisions.some(({ isOutdated }) => isOutdated)) return undefined;
@@ -338,60 +293,87 @@ export const proposalFor = (
     (each) => !each.checksums || workloads.some((one) => changesWorkload(each, one)),
   );
   const restoredKeys = new Set(objects.map(({ object }) => keyOf(object)));
-  const left = scope.deploys
-    .flatMap(({ changes }) => changes)
-    .filter((each) => needsUndo(each) && !restoredKeys.has(keyOf(each.object)));
   // Each further workload counts as a write too, since it may be restarted.
   const writeCount = new Set([...restoredKeys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))])
     .size;
-  const texts = describeDeploy(scope);
-
-  // Check whether there is a way back.
-  const refusal = decisions.find((each) => each.refusal)?.refusal;
+  const tooMany =
+    writeCount > MAX_REVERTED &&
+    `${writeCount} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`;
+  const gaps: readonly RevertDecision[] = [deletedWorkload(scope, workloads), ...decisions];
+  const whyNotByPatches = tooMany || gaps.find((each) => each.refusal)?.refusal;
   // Nothing that could be the cause would go back, as when it has been restored already. That is not worth a refusal.
-  if (refusal === undefined && !causes.some(({ object }) => restoredKeys.has(keyOf(object))))
+  if (!whyNotByPatches && !causes.some(({ object }) => restoredKeys.has(keyOf(object))))
     return undefined;
-  // This refusal comes first, because the others advise undoing the deploy by hand, which would break the dependents.
-  const dependentsRefusal = refusalForDependents(scope, nowMs);
-  if (dependentsRefusal) return { ...texts, objects: [], doubts: [], ...dependentsRefusal };
-  const obstacle =
-    writeCount > MAX_REVERTED
-      ? `${writeCount} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`
-      : (obstacleIn(scope, workloads, left) ?? refusal);
-  if (obstacle !== undefined) return { ...texts, objects: [], doubts: [], refusal: obstacle };
 
-  // Propose the revert, with what the approver has to weigh.
-  const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
-    ({ kind, name }) => (kind === 'Secret' ? name : []),
-  );
-  return {
+  const texts = describeDeploy(scope);
+  const refused = (refusal: string) => ({ ...texts, objects: [], doubts: [], refusal });
+  // This refusal comes first, because the others advise undoing the deploy by hand, which would break the dependents.
+  const dependents = refusalForDependents(scope, scope.changes, nowMs);
+  if (dependents) return { ...refused(dependents.refusal), ...dependents };
+  const obstacle = obstacleIn(scope, workloads);
+  if (obstacle !== undefined) return refused(obstacle);
+
+  // What both writers have in common.
+  const warnings = decisions.flatMap(({ doubts = [] }) => present(doubts));
+  const intended = because('MayBeIntended', withdrawnPages(scope));
+  const proposal = {
     ...texts,
-    objects: inOrder(scope, objects),
-    workloads: workloads.map(({ ref }) => keyOf(ref)),
+    objects: tooMany ? [] : inOrder(scope, objects),
+    workloads: (tooMany ? [scope.first] : workloads).map(({ ref }) => keyOf(ref)),
     ...workersAmong(scope, workloads),
     failing: failingIn(scope),
     suspects: rows.map(keyOf),
+  };
+
+  if (whyNotByPatches) {
+    const deployedKeys = new Set(scope.deployed.map(({ object }) => keyOf(object)));
+    const doubts = present([
+      intended,
+      ...warnings.filter(({ reason }) => reason !== 'PartialUndo'),
+      ...otherCauses(rows, deployedKeys),
+    ]);
+    const unrestorable = scope.deployed
+      .map(({ object }) => object)
+      .filter((object) => gaps.some((each) => each.unrestorable === keyOf(object)));
+    // Helm takes back only its own writes, and nothing that has been changed again since.
+    const isHelmEnough =
+      gaps.every((each) => !each.refusal || deployedKeys.has(each.unrestorable ?? '')) &&
+      causes.every((each) => scope.isDeployed(each));
+    const byHelm =
+      isHelmEnough && throughHelm({ ...proposal, doubts }, scope.deployed, unrestorable);
+    if (!byHelm) return refused(whyNotByPatches);
+    const ofRelease = refusalForDependents(scope, scope.deployed, nowMs);
+    if (ofRelease) return { ...refused(ofRelease.refusal), ...ofRelease };
+    const objection = obstacleForHelm(scope, proposal.objects);
+    return objection ? refused(`${whyNotByPatches}, and ${objection}`) : byHelm;
+  }
+
+  const left = scope.deployed.filter(
+    (each) => needsUndo(each) && each.kind !== 'Release' && !restoredKeys.has(keyOf(each.object)),
+  );
+  const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
+    ({ kind, name }) => (kind === 'Secret' ? name : []),
+  );
+  // kube-state-metrics shows the revisions of Helm and the changes of Secrets alike.
+  const maySecretsHaveChanged = texts.deploy && !scope.suspected.helm && secrets.length > 0;
+  return {
+    ...proposal,
     ...(isNamedByKubernetes(scope) && { isNamedByKubernetes: true as const }),
     doubts: present([
-      because('MayBeIntended', withdrawnPages(scope)),
+      intended,
       because(
         'PartialUndo',
         left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,
       ),
-      ...decisions.flatMap(({ doubts = [] }) => doubts),
-      // Each suspect that stays may be the real cause. A newly created ConfigMap is not, as it acts only through a
-      // template.
-      ...rows
-        .filter((each) => !restoredKeys.has(keyOf(each)))
-        .filter(({ type, operation }) => type !== 'ConfigMap' || operation !== 'Created')
-        .map((each) =>
-          because('OtherCause', `it may also be because ${changeClause({ ...each, fields: [] })}`),
-        ),
+      ...warnings,
+      ...otherCauses(rows, restoredKeys),
       ...objects.map((each) => because('PartialUndo', otherReaders(scope, each, workloads))),
     ]),
-    notes:
-      texts.deploy && secrets.length > 0
-        ? [`Secret ${nameList(secrets)} may have changed too, and is neither read nor restored`]
-        : [],
+    notes: [
+      objects.filter((each) => !each.checksums && !each.mayBePruned).length > 1 &&
+        'the changes that were sound go back too',
+      maySecretsHaveChanged &&
+        `Secret ${nameList(secrets)} may have changed too, and is neither read nor restored`,
+    ].filter((each) => typeof each === 'string'),
   };
 };

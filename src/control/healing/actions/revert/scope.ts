@@ -40,9 +40,21 @@ import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
 import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
+import { isFixed } from './adapters.ts';
 
 /** A deploy that is this much older than the suspect is left alone, even if it never counted as healthy. */
 export const IN_A_ROW_MS = 3_600_000;
+
+const isSetting = ({ kind }: ObservedChange): boolean =>
+  kind === 'Settings' || kind === 'Autoscaler';
+
+/** Whether a change only updates the labels or annotations that a tool keeps for its own records. */
+const isBookkeeping = (change: ObservedChange): boolean =>
+  isSetting(change) &&
+  change.fields.length > 0 &&
+  change.fields.every(
+    ({ path }) => path.startsWith('metadata.') && isFixed(change.object.kind, path),
+  );
 
 /**
  * Whether a change has to go back with its deploy. A restart, an ordinary scaling or a new object can stay. A new
@@ -52,6 +64,7 @@ export const needsUndo = (change: ObservedChange): boolean =>
   (isEdit(change) || change.kind === 'NetworkPolicy') &&
   !isHomeostatChange(change) &&
   !isRestartOnly(change) &&
+  !isBookkeeping(change) &&
   !['Flag', 'Node'].includes(change.kind) &&
   (change.kind !== 'Replicas' || change.fields[0]?.to === '0');
 
@@ -193,6 +206,11 @@ export class Scope {
     );
   }
 
+  /** All changes of the undone deploys, whichever workload they reach. */
+  get deployed(): readonly ObservedChange[] {
+    return this.deploys.flatMap(({ changes }) => changes);
+  }
+
   /** Whether a change belongs to one of the deploys that are undone. */
   isDeployed(change: ObservedChange): boolean {
     return this.deploys.some(({ changes }) => changes.includes(change));
@@ -273,9 +291,14 @@ export class Scope {
     const before = size();
 
     // Collect the changes that reach a workload in scope.
+    // A controller that has changed a setting in response to the deploy will respond to the undo too.
+    const isAlongside = (change: ObservedChange): boolean =>
+      isDuring(change, this.suspected) && (!isSetting(change) || this.isSuspect(change));
     const nearbyChanges = this.log.filter(
       (each) =>
-        !isHomeostatChange(each) && (this.isDeployed(each) || isDuring(each, this.suspected)),
+        !isHomeostatChange(each) &&
+        !isBookkeeping(each) &&
+        (this.isDeployed(each) || isAlongside(each)),
     );
     this.changes = nearbyChanges.filter((change) => {
       // A change of an undone deploy counts for any workload in scope. One that another tool made at the same moment
