@@ -165,7 +165,6 @@ it.each<[string, Json]>([
   ['immutable', { before: freeze, command: 'kubectl delete configmap/settings' }],
   ['ServiceAccount pruned', { good: chart('1', GOOD, withAccount) }],
   ['converted', { good: chart('1', GOOD, withData), bad: chart('2', BAD, withData) }],
-  ['at most 16', { good: chartOf(8, 1), bad: chartOf(8, 2) }],
 ])('offers nothing, and says why: %s', async (why, row) => {
   const { good = chart('1', GOOD), bad = chart('2', BAD), before, command = ROLLBACK } = row;
   const stage = await installed(good);
@@ -177,6 +176,11 @@ it.each<[string, Json]>([
     manualStep: { command: expect.stringContaining(command) },
   });
   expect((await stage.run(10)).records).toEqual([]);
+});
+
+it("leaves more objects than a revert may write to the approver's helm", async () => {
+  const stage = await upgrade(await installed(chartOf(8, 1)), chartOf(8, 2)).asked();
+  expect(stage.records.map(({ spec }) => spec.revert.helm.release)).toEqual(['shop']);
 });
 
 it('writes nothing once a further workload is no longer a target of the policy', async () => {

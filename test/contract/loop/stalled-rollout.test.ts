@@ -70,19 +70,15 @@ it('still rolls back automatically if nobody responds', async () => {
   expect(
     stage.records.map(({ spec, status }) => [...Object.keys(spec.action), 'actedAt' in status]),
   ).toEqual([
-    ['revert', false],
+    ['rollback', false],
     ['rollback', true],
   ]);
   expect(stage.records[0].status.phase).toBe('Blocked');
 });
 
-it('asks nobody just before the verdict, if the template only stops reading a ConfigMap', async () => {
-  expect((await stalled('exit', { ...SETTING, envFrom: [] }, 72)).records).toEqual([]);
-});
-
 it.each([
-  ['a new image', 'exit', { ...SETTING, image: 'web:2' }],
-  ['a startup probe', 'hang', { ...SETTING, startupProbe: { failureThreshold: 30 } }],
-] as const)('gives %s its time', async (_, how, container) => {
-  expect((await stalled(how, container)).records).toEqual([]);
+  ['a new image', { ...SETTING, image: 'web:2' }],
+  ['a startup probe', { ...SETTING, startupProbe: { failureThreshold: 30 } }],
+])('gives %s its time to start', async (_, container) => {
+  expect((await stalled('hang', container)).records).toEqual([]);
 });

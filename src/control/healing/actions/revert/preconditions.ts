@@ -234,7 +234,7 @@ const hasProblem = ({ revert }: RevertInput, state: string): boolean =>
  * has no edits either, but passes here, so that a later check reports its more exact reason.
  */
 const nothingToRestore = (facts: RevertInput): string | null => {
-  if (facts.revert?.refusal) return null;
+  if (facts.revert?.refusal || facts.revert?.helm) return null;
   const restoresMoreThanChecksums = editsOf(facts).some(
     (edit) => isDeleted(edit) || !edit.checksums || edit.kinds.includes('Replicas'),
   );

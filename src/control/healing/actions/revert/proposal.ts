@@ -349,7 +349,7 @@ export const proposalFor = (
   }
 
   const left = scope.deployed.filter(
-    (each) => needsUndo(each) && each.kind !== 'Release' && !restoredKeys.has(keyOf(each.object)),
+    (each) => scope.mayMatter(each) && !restoredKeys.has(keyOf(each.object)),
   );
   const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
     ({ kind, name }) => (kind === 'Secret' ? name : []),

@@ -17,6 +17,7 @@ import { protectingMark } from '../../../../base/domain/cluster/marks.ts';
 import {
   isEdit,
   isHomeostatChange,
+  isMetadataOnly,
   isRestartOnly,
   type ObservedChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -187,12 +188,23 @@ export class Scope {
    * @param objects what patches would restore, which adds replicas, pruned ConfigMaps and checksums that have to stay
    */
   isOneTemplate(objects: readonly ChangedObject[] = []): boolean {
-    const edits = this.changes.filter((each) => needsUndo(each) && each.kind !== 'Release');
+    const edits = this.changes.filter((each) => this.mayMatter(each));
     return (
       edits.length > 0 &&
       edits.every((each) => isRelease(each) && this.uses(this.first, each)) &&
-      objects.length <= 1 &&
-      objects.every(({ kinds, keptPaths }) => kinds.length === 1 && keptPaths.length === 0)
+      objects.every(
+        ({ kinds, keptPaths, mayBePruned }) =>
+          !kinds.includes('Replicas') && keptPaths.length === 0 && !mayBePruned,
+      )
+    );
+  }
+
+  /** Whether a change is more than a new revision number, or the commit or date that a chart puts on every object. */
+  mayMatter(change: ObservedChange): boolean {
+    const isRelabeled =
+      change.mayBeUnchanged || (change.kind !== 'Template' && isMetadataOnly(change));
+    return (
+      needsUndo(change) && change.kind !== 'Release' && (!isRelabeled || this.isSuspect(change))
     );
   }
 
@@ -298,6 +310,7 @@ export class Scope {
       (each) =>
         !isHomeostatChange(each) &&
         !isBookkeeping(each) &&
+        (!each.mayBeUnchanged || this.isSuspect(each)) &&
         (this.isDeployed(each) || isAlongside(each)),
     );
     this.changes = nearbyChanges.filter((change) => {

@@ -64,19 +64,13 @@ export const writtenPlan = (facts: ActionFacts): RollbackPlan | string => {
   return { ...plan, changes, to: { ...plan.to, template, hash: `${plan.to.hash}+` } };
 };
 
-/**
- * Refuses a partial rollback if `revert` can undo the whole deploy, or if the deploy tool's undo would not replace the
- * pods afterwards.
- */
+/** Refuses a partial rollback after which the deploy tool's undo would not replace the pods. */
 export const whyNotHalf = (plan: RollbackPlan, facts: Facts): string | null => {
   const kept = checksumsToKeep(plan, facts);
   // The deploy tool's undo still works if no pod starts with the new settings, or if a kept checksum makes it replace
   // those pods. An Argo Rollout cannot keep a checksum, because it is promoted by the hash of an existing revision.
   const isRecoverable = kept === undefined || (kept.length > 0 && !facts.workload.argo);
-  // An unread ConfigMap means that `revert` cannot restore it, as when the chart limits `revert` to other namespaces.
-  const canRevert =
-    facts.deploy?.canRevert && !facts.configMapReads?.some(({ readMs }) => readMs === null);
-  return isRecoverable && !canRevert ? null : otherHalf(plan, facts);
+  return isRecoverable ? null : otherHalf(plan, facts);
 };
 
 /**

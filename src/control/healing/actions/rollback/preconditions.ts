@@ -343,7 +343,7 @@ const last: readonly Precondition<RollbackParams>[] = [
   },
   {
     title:
-      'Is the template the only part of its deploy that may be the cause? Without `revert`: would the undo of the deploy tool still replace the pods?',
+      'Is the template the only part of its deploy that may be the cause, or would the undo of the deploy tool still replace the pods?',
     reason: 'NoWayBack',
     objection: withPlan(whyNotHalf),
     manualStep: wholeDeployStep,

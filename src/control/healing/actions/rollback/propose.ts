@@ -7,7 +7,7 @@ import {
   isReportedByCallers,
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
-import { concernsPods, restsOnResponses } from '../../../../base/domain/evidence/outage.ts';
+import { concernsPods } from '../../../../base/domain/evidence/outage.ts';
 import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import { deadlockIn, planForCause, planOn, wasTried } from '../../plan/candidates.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
@@ -32,7 +32,7 @@ export const diagnosedRollbacks = (
 
 /**
  * Returns a symptom by which a rollback can be verified: one that the workload's own pods show. Bad database statements,
- * a queue and the outage of a Service do not tell previous pods from new ones.
+ * a queue and an outage do not tell previous pods from new ones.
  */
 export const ownSymptom = ({ first, suspect, context }: Scope): Evidence | undefined => {
   if (suspect.check === 'BadStatements') return undefined;
@@ -41,16 +41,11 @@ export const ownSymptom = ({ first, suspect, context }: Scope): Evidence | undef
     (each) =>
       subjectKey(each) === first.ref.uid &&
       each.detector !== BACKLOG &&
-      !isReportedByCallers(each) &&
-      !restsOnResponses(each.outage) &&
-      !(each.outage && context.cause?.isConfirmed),
+      each.outage === undefined &&
+      !isReportedByCallers(each),
   );
   // The guard `minHealthy` lets more pods be stopped if it knows that their requests fail anyway.
-  return (
-    own.find(({ detector }) => detector === 'ErrorRate') ??
-    own.find(({ outage }) => !outage) ??
-    own[0]
-  );
+  return own.find(({ detector }) => detector === 'ErrorRate') ?? own[0];
 };
 
 /** Returns the request to roll back a release that is only a suspect. A pull request needs a confirmed cause. */

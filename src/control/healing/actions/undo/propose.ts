@@ -28,6 +28,7 @@ import { needsUndo, Scope } from '../revert/scope.ts';
 import { asksAtOnce, awaitedBy } from '../revert/timing.ts';
 import { diagnosedRollbacks, guessedRollback, ownSymptom } from '../rollback/propose.ts';
 import { isWorthAGuess } from './guess.ts';
+import { opensPullRequest } from './steps.ts';
 
 interface Writers {
   /** The plans for a release that the diagnosis blames, or still examines. */
@@ -74,8 +75,13 @@ const forOneTemplate = (
   // A rollback is verified by the workload's own symptoms. Patches also serve for what only its callers show.
   if (!writers.rollback || ownSymptom(scope) === undefined)
     return isWorthAGuess(scope) ? [...history, ...patches] : history;
-  // Where the history refuses an earlier template that is back, somebody has decided so, and patches respect that.
-  if (history.length === 0 || scope.suspect.change.isUndo) return history;
+  // A pull request needs a confirmed cause.
+  const mayGuess =
+    isWorthAGuess(scope) &&
+    !patches.some(({ step }) => opensPullRequest(problem, step)) &&
+    !opensPullRequest(problem, writers.rollback);
+  // An earlier template that is back was somebody's decision, which the history respects.
+  if ((history.length === 0 && !mayGuess) || scope.suspect.change.isUndo) return history;
   return [
     ...history,
     ...patches.filter(({ revert }) => !revert?.refusal && !revert?.helm && !revert?.waitsUntil),
@@ -104,7 +110,9 @@ const forWholeRevision = (
     !scope.changesSettings() ||
     whole.revert?.dependents?.some(({ workload }) => !isHealable(workload.kind));
   if (whole.revert?.refusal) return [...(mayAskForHalf ? history : onlyAutomatic(history)), whole];
-  const proven = problem.releaseVerdict === 'Cause' ? onlyAutomatic(history) : [];
+  // The release has no verdict of its own if Kubernetes has named the cause, such as a missing image.
+  const { releaseVerdict = scope.changesSettings() ? 'Suspect' : 'Cause' } = problem;
+  const proven = releaseVerdict === 'Cause' ? onlyAutomatic(history) : [];
   return [...proven, whole, ...(mayAskForHalf ? history : [])];
 };
 

@@ -21,8 +21,6 @@ export interface DeployFacts {
   readonly suspects: readonly IncidentChange[];
   /** The workload's ConfigMaps were read both before and after its last release. */
   readonly knowsConfigMaps: boolean;
-  /** The operator and the policy can undo a whole deploy, and no CronJob rules that out. */
-  readonly canRevert?: boolean;
   /** The other workloads, as `Kind name`, that the last release may have broken too, and that still run it. */
   readonly twins?: readonly string[];
   /** The limits that Homeostat has raised in the workload. */

@@ -75,7 +75,7 @@ const gatherOne = async (
         ? read.invariantInputs.value.group
         : ports.group?.(plan.target.workload.uid)) !== undefined,
     inGit: ports.inGit?.(plan.target.workload.namespace, plan.incident),
-    deploy: deployFacts(ports, plan, { ...read, records, revertSecret: options.revertSecret }),
+    deploy: deployFacts(ports, plan, records),
     areAlertsTrusted: options.areAlertsTrusted,
     isPrometheusTrusted: options.isPrometheusTrusted,
     together: together.flatMap(({ input }) => (input.kind === 'known' ? [input.value.target] : [])),

@@ -55,7 +55,7 @@ it.each<[string, object, object, string?]>([
         ['two', 2, annotations],
       ],
     }),
-    deploy: { changes: [], suspects: [], knowsConfigMaps: true, canRevert: true, ...deploy },
+    deploy: { changes: [], suspects: [], knowsConfigMaps: true, ...deploy },
   };
   const env = ['configMapKeyRef', 'secretKeyRef'].map((name) => ({
     name,
