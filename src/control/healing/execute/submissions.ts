@@ -233,7 +233,7 @@ export class Submissions {
     const { step, isOnlyAutomatic } = earlier.plan;
     const stoodIn =
       restoresTemplate(step.action) && !isOnlyAutomatic && plan.revert?.objects.length;
-    if (stoodIn && reason === 'NoWayBack') return true;
+    if (stoodIn && reason === 'NoWayBack') return objectionOf(earlier.submission) === reason;
     // Otherwise the latest refusal is reported, unless the earlier plan was a revert.
     if (!earlier.plan.revert) return false;
     // Why the whole deploy cannot be reverted says more than why a part of it cannot be rolled back.

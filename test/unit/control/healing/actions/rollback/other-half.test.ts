@@ -3,11 +3,16 @@
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { askedText } from '../why-ask.ts';
 import { expect, it } from 'vitest';
+import { leftOfDeploy } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
 import {
   leftBehind,
   preconditions,
 } from '../../../../../../src/control/healing/actions/rollback/preconditions.ts';
 import { ownerStep } from '../../../../../../src/control/healing/diagnose/changes/owner-command.ts';
+import {
+  planRollback,
+  type RollbackPlan,
+} from '../../../../../../src/control/healing/diagnose/release/revisions.ts';
 import { released } from './released.ts';
 
 const atMs = released().nowMs - 120_000;
@@ -29,15 +34,15 @@ const sum = { 'checksum/config': 'b' };
 it.each<[string, object, object, string?]>([
   ['an edit in the same deploy', { changes: [edit] }, {}, 'NoWayBack'],
   ['a suspect that an earlier leader saw', { suspects: [row] }, {}, 'NoWayBack'],
-  ['an edit by an early hook', { changes: [{ ...edit, atMs: atMs - 300_000 }] }, sum, 'NoWayBack'],
-  ['the checksum of an unreadable ConfigMap', { knowsConfigMaps: false }, sum, 'NoWayBack'],
+  ['an edit by an early hook', { changes: [{ ...edit, atMs: atMs - 300_000 }] }, sum, 'PartialUndo'],
+  ['the checksum of an unreadable ConfigMap', { knowsConfigMaps: false }, sum, 'PartialUndo'],
   [
     'a suspect that another tool wrote at the same time',
     { suspects: [{ ...row, manager: 'kubectl', time: new Date(atMs).toISOString() }] },
     {},
     'NoWayBack',
   ],
-  ['the checksum of a Secret', {}, { 'checksum/secret': 'b' }, 'NoWayBack'],
+  ['the checksum of a Secret', {}, { 'checksum/secret': 'b' }, 'PartialUndo'],
   ['the checksum of an unchanged ConfigMap', {}, sum],
   ['an earlier deploy', { changes: [{ ...edit, atMs: atMs - 300_000 }] }, {}],
   [
@@ -62,7 +67,10 @@ it.each<[string, object, object, string?]>([
     valueFrom: { [name]: { name: 'web', key: 'URL' } },
   }));
   for (const each of Object(facts.read).revisions) each.spec.template.spec.containers[0].env = env;
-  expect(preconditions.find(({ objection }) => objection(facts) !== null)?.reason).toBe(reason);
+  // With a checksum to keep, the rollback asks and names what it leaves. Without one it is refused.
+  const refusal = preconditions.find(({ objection }) => objection(facts) !== null);
+  const leaves = leftOfDeploy(planRollback(facts) as RollbackPlan, facts) && 'PartialUndo';
+  expect(refusal?.reason ?? leaves).toBe(reason);
 });
 
 it.each([
