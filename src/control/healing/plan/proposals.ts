@@ -120,7 +120,11 @@ interface UndoSources extends Pick<ChangeContext, 'readConfigMaps'> {
   readonly versions: ChangeContext['versions'] | undefined;
 }
 
-const NO_VERSIONS: ChangeContext['versions'] = { before: () => undefined, hasServed: () => false };
+const NO_VERSIONS: ChangeContext['versions'] = {
+  before: () => undefined,
+  hasServed: () => false,
+  isDenied: () => false,
+};
 
 export class Proposals {
   readonly #ports: HealingPorts;

@@ -8,7 +8,11 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Suspension } from '../../../../api/suspension.ts';
 import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
 import { FIELD_MANAGER } from '../../../../base/domain/cluster/cluster.ts';
-import { type ObservedChange, OVERWRITE_MS } from '../../../../base/domain/diagnosis/change.ts';
+import {
+  isHomeostatChange,
+  type ObservedChange,
+  OVERWRITE_MS,
+} from '../../../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { phaseOf, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { listAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -173,7 +177,10 @@ export class OverwriteWatch {
           writesTo(intent, object) &&
           Math.abs(overwritesMs - (doneMs[seq] ?? Infinity)) <= WATCH_MS,
       );
-    return this.#ports.changes?.().find(overwritesOurWrite);
+    // Our own write counts as an overwrite too, if it follows the deploy within seconds.
+    return this.#ports
+      .changes?.()
+      .find((each) => !isHomeostatChange(each) && overwritesOurWrite(each));
   }
 
   /**
