@@ -156,14 +156,19 @@ describe('the world behind a shared ingress', () => {
 });
 
 describe('an application that reports nothing itself', () => {
-  const play = (fault: Event) =>
-    examine(
-      episodeOf([{ ...fault, atS: 150, forS: 100 }], { telemetry: 'none', calls: [DATABASE.name] }),
-    );
+  const play = (fault: Event, more: Partial<Episode> = {}) =>
+    examine({
+      ...episodeOf([{ ...fault, atS: 150, forS: 100 }], {
+        telemetry: 'none',
+        calls: [DATABASE.name],
+      }),
+      ...more,
+    });
 
   it('has a bad release rolled back, and judged Bad, without approval', async () => {
-    const run = await play(event('failing-image', ''));
+    const run = await play(event('failing-image', ''), { approverS: null });
     expect(fixesOf(run), storyOf(run)).toMatchObject([
+      { type: 'rollback', isAutomatic: false, actedS: Infinity },
       { type: 'rollback', service: 'wiki', isAutomatic: true },
     ]);
     const verdicts = run.world.cluster.server.all({
@@ -182,7 +187,7 @@ describe('an application that reports nothing itself', () => {
     const run = await examine({ ...drawEdge(6), seconds: 560 });
     expect(fixesOf(run), storyOf(run)).toMatchObject([
       { type: 'rollback', isAutomatic: true },
-      { type: 'revert', isAutomatic: false },
+      { type: 'rollback', isAutomatic: false },
     ]);
   });
 
@@ -219,7 +224,8 @@ describe('at one request a second', () => {
   };
 
   it.each<[string[], Event, Partial<Service>]>([
-    [['Rollout wiki', 'rollback wiki'], event('failing-image', ''), {}],
+    // The automatic rollback overtakes the request.
+    [['Rollout wiki', 'rollback wiki', 'rollback wiki'], event('failing-image', ''), {}],
     [
       ['Unavailable wiki', 'revert wiki'],
       event('bad-upgrade', 'missing-image'),
