@@ -16,7 +16,9 @@ const problemSchema = z.object({
   down: z
     .boolean()
     .optional()
-    .describe('When it last fired, the workload had no Ready replica or Service endpoint.'),
+    .describe(
+      'When it last fired, the workload had no Ready replica or Service endpoint, or a route had no good response.',
+    ),
   lastTransitionTime: timeSchema.describe('When it last began or ceased to fire.'),
   endedAt: timeSchema
     .optional()

@@ -54,6 +54,32 @@ it('names the edit, and stays open across a restart until the route is repaired'
   expect((await stage.run(45)).incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
 });
 
+it('blames the edit that points a route at a Service without pods, also across a restart', async () => {
+  await stage.service('leader', { app: 'web', role: 'leader' }, 8080).run(20);
+  ingress('public', 'leader');
+  const [{ status } = {}, ...others] = (await stage.run(30)).incidents;
+  expect([status?.outage, others]).toMatchObject([
+    { reason: 'RouteBackend', workload: 'web', service: 'leader' },
+    [],
+  ]);
+  expect(status?.diagnosis?.doubt).toBeUndefined();
+  expect(status?.changes?.filter(({ suspect }) => suspect)).toMatchObject([
+    { kind: 'Ingress', name: 'public' },
+  ]);
+  stage.restart();
+  expect((await stage.run(120)).incidents).toMatchObject([{ status: { state: 'Escalated' } }]);
+  stage.pod('web-1', { labels: { role: 'leader' } });
+  expect((await stage.run(45)).incidents).toMatchObject([{ status: { state: 'Resolved' } }]);
+});
+
+it('leaves alone an empty Service that no route was moved to, or that is of a stopped workload', async () => {
+  stage.service('optional', { app: 'optional' }, 8080).service('green', { app: 'green' }, 8080);
+  await stage.workload('green', 0).run(5);
+  ingress('extra', 'optional');
+  ingress('public', 'green');
+  expect((await stage.run(120)).incidents).toEqual([]);
+});
+
 it('leaves alone backends that work, get no requests, or are meant for another workload', async () => {
   ingress('web', 'redirect', { name: 'use-annotation' });
   ingress('nginx', 'front', { number: 8080 });

@@ -51,6 +51,17 @@ describe('an outage', () => {
     expect(diagnosis?.advice).toMatch(/: kubectl .* -n shop$/);
   });
 
+  it.each([
+    ['Key Value\nInitialized true\nLocked true\nOwner jane@example.com', 'Locked true'],
+    ['HTTP probe failed with statuscode: 404', 'path and port'],
+  ])('takes its advice from what the probe prints: %j', async (output, words) => {
+    const failure = ['Unhealthy', `Readiness probe failed: ${output}`] as const;
+    only({ ageS: 600 }, failure)(begin());
+    const { nextStep } = (await stage.run(115)).incidents[0]?.status?.diagnosis ?? {};
+    expect(nextStep?.text).toContain(words);
+    expect(nextStep?.text).not.toContain('jane');
+  });
+
   it('is found without the permission to read Events', async () => {
     only(pending('3 Insufficient cpu'))(begin());
     stage.hidesEvents = true;

@@ -16,17 +16,18 @@ import {
 } from '../../requests/responses/responses.ts';
 import type { ReverseProxy } from '../proxy.ts';
 
-/** Each of two consecutive windows must show a stop. The longer ones are for routes with few requests. */
+/** The longer windows are for routes with few requests. */
 const WINDOWS_MS = [20_000, 40_000, 60_000];
+const SHORTEST_MS = Math.min(...WINDOWS_MS);
 const RECENT_MS = 60_000;
 /** Of the usual good responses. Health checks may go on, and a browser that is denied a page requests none of its parts. */
-const SHARE = { left: 0.1, denied: 0.1, ofTotals: 0.3, back: 0.25 } as const;
+const SHARE = { left: 0.1, lost: 0.1, lostAtOnce: 0.3, ofTotals: 0.3, back: 0.25 } as const;
 /** In one window, above what is usual. */
 const RISE = { responses: 4, deviations: 4 } as const;
 /** A series that gets another name counts again after this many scrapes. */
 const RENAMED_SCRAPES = 3;
-/** A steady route misses this many responses by chance almost never, and this many often. */
-const MISSED = { certain: 20, chance: 3 } as const;
+/** How many responses a steady route misses by chance: almost never, seldom, and often. */
+const MISSED = { certain: 20, unlikely: 10, chance: 3 } as const;
 const SLACK_MS = 15_000;
 const MAX_VOTES = 16;
 /** HAProxy's class `4xx`, which includes a rate limit. */
@@ -46,33 +47,41 @@ export interface ProxyMetrics {
   readonly totals: Responses | undefined;
 }
 
+type CalmRate = readonly [outcome: number, rate: number];
+
 /** When good responses fell, and the rates a millisecond before that. */
 interface Fall {
   readonly atMs: UnixMs;
   readonly good: number;
-  readonly denied: number;
-  readonly ofTotals: readonly (readonly [outcome: number, rate: number])[];
+  readonly ofRoute: readonly CalmRate[];
+  readonly ofTotals: readonly CalmRate[];
 }
 
 type Sighting = readonly [StopSign, seenMs: UnixMs];
 
 const noiseOf = (expected: number): number => RISE.deviations * Math.sqrt(expected);
 
-/** Returns the length of the last two windows, if both are after a fall and above a rate. */
+/**
+ * Returns the shortest length for which each of the last `windows` is after a fall, and above its calm rate. A single
+ * window must rise twice as far above the noise.
+ */
 const risenFor = (
   responses: Responses,
-  [outcome, calm]: Fall['ofTotals'][number],
+  [outcome, calm]: CalmRate,
   { atMs, good }: Fall,
-  share: number,
+  { share, windows = 2, leastMs = 0 }: { share: number; windows?: number; leastMs?: number },
 ): number | undefined =>
-  WINDOWS_MS.find((ms) =>
-    [responses.untilMs - 2 * ms, responses.untilMs - ms].every(
+  WINDOWS_MS.filter((ms) => ms >= leastMs).find((ms) =>
+    Array.from({ length: windows }, (_, age) => responses.untilMs - (age + 1) * ms).every(
       (fromMs) =>
         fromMs >= atMs &&
         responses.sum(outcome, fromMs, fromMs + ms) - calm * ms >=
-          Math.max(RISE.responses, share * good * ms, noiseOf(calm * ms)),
+          Math.max(RISE.responses, share * good * ms, (2 / windows) * noiseOf(calm * ms)),
     ),
   );
+
+const calmRatesOf = (responses: Responses | undefined, atMs: UnixMs): readonly CalmRate[] =>
+  responses ? [DENIED, FAILED].map((each) => [each, responses.calmRate(each, atMs)]) : [];
 
 export class FollowedRoute {
   readonly responses = new Responses();
@@ -116,11 +125,15 @@ export class FollowedRoute {
     const responses = this.responses;
     if (this.stop && this.#isBack()) [this.stop, this.#changedMs] = [undefined, responses.untilMs];
     const atMs = this.stop?.sinceMs ?? responses.fallMs(this.#changedMs);
-    if (nowMs - atMs < 2 * Math.min(...WINDOWS_MS)) return;
+    // The last report of a silent route does not move, so the clock counts for it, with time for a late scrape.
+    if (Math.max(responses.untilMs, nowMs - SHORTEST_MS) - atMs < SHORTEST_MS) return;
     const metrics = proxyOf();
     const fall = this.stop ? this.#fall : this.#fallAt(atMs, metrics?.totals);
-    const seen = fall && (this.#ofDenials(fall) ?? (metrics && this.#ofSilence(fall, metrics)));
-    if (fall === undefined || seen === undefined) return;
+    if (fall === undefined) return;
+    const seen =
+      fall.ofRoute.map((calm) => this.#ofLoss(fall, calm)).find(Boolean) ??
+      (metrics && this.#ofSilence(fall, metrics));
+    if (seen === undefined) return;
     const [[sign, seenMs], { workload, service, proxy }] = [seen, this.serving];
     if (this.stop === undefined)
       [this.#fall, this.#changedMs] = [fall, Math.max(atMs, responses.untilMs)];
@@ -144,23 +157,30 @@ export class FollowedRoute {
     if (this.#fall && atMs - this.#changedMs < STEADY.ms) return { ...this.#fall, atMs };
     const good = this.responses.steadyRate(atMs);
     if (good === 0) return undefined;
-    const ofTotals = totals
-      ? [DENIED, FAILED].map((each) => [each, totals.calmRate(each, atMs)] as const)
-      : [];
-    return { atMs, good, ofTotals, denied: this.responses.calmRate(DENIED, atMs) };
+    const ofRoute = calmRatesOf(this.responses, atMs);
+    return { atMs, good, ofRoute, ofTotals: calmRatesOf(totals, atMs) };
   }
 
-  /** Server errors are left to the trigger `errorRate`. */
-  #ofDenials(fall: Fall): Sighting | undefined {
-    const [responses, { status, isByProxy }] = [this.responses, this.#denial];
-    const ms = risenFor(responses, [DENIED, fall.denied], fall, SHARE.denied);
-    if (ms === undefined) return undefined;
-    const sum = (outcome: number) => responses.sum(outcome, responses.untilMs - 2 * ms);
-    const left =
-      status === ANY_CLIENT_ERROR ? 0 : SHARE.left * Math.min(2 * ms * fall.good, sum(DENIED));
-    return sum(GOOD) <= left && sum(FAILED) + sum(LIMITED) < sum(DENIED)
-      ? [isByProxy ? 'proxy' : 'backend', responses.untilMs - ms - this.#scrapeMs]
-      : undefined;
+  /**
+   * Finds that denials, or failures, have taken the place of the good responses. If none of those is left, one window
+   * shows it, and so one scrape. If a few go on, it takes two windows.
+   */
+  #ofLoss(fall: Fall, calm: CalmRate): Sighting | undefined {
+    const [responses, { status, isByProxy }, [outcome]] = [this.responses, this.#denial, calm];
+    const { untilMs } = responses;
+    const sum = (column: number, ms: number) => responses.sum(column, untilMs - ms);
+    const prevails = (ms: number): boolean =>
+      2 * sum(outcome, ms) > sum(DENIED, ms) + sum(FAILED, ms) + sum(LIMITED, ms);
+    const sign = outcome === FAILED ? 'failures' : isByProxy ? 'proxy' : 'backend';
+    const atOnce = { share: SHARE.lostAtOnce, windows: 1, leastMs: MISSED.unlikely / fall.good };
+    const oneMs = risenFor(responses, calm, fall, atOnce);
+    if (oneMs && sum(GOOD, oneMs) === 0 && prevails(oneMs))
+      return [sign, untilMs - MISSED.chance / fall.good];
+    const ms = risenFor(responses, calm, fall, { share: SHARE.lost });
+    if (ms === undefined || !prevails(2 * ms)) return undefined;
+    const mayBeLimit = outcome === DENIED && status === ANY_CLIENT_ERROR;
+    const left = mayBeLimit ? 0 : SHARE.left * Math.min(2 * ms * fall.good, sum(outcome, 2 * ms));
+    return sum(GOOD, 2 * ms) <= left ? [sign, untilMs - ms - this.#scrapeMs] : undefined;
   }
 
   /** The series of a route that the proxy has dropped vanish, or stand still. */
@@ -171,7 +191,8 @@ export class FollowedRoute {
       (reportedMs - fall.atMs) * fall.good >= MISSED.certain &&
       [GOOD, DENIED, FAILED, LIMITED].every((each) => this.responses.sum(each, seenMs) === 0);
     if (!isSilent) return undefined;
-    if (totals && fall.ofTotals.some((each) => risenFor(totals, each, fall, SHARE.ofTotals)))
+    const share = SHARE.ofTotals;
+    if (totals && fall.ofTotals.some((each) => risenFor(totals, each, fall, { share })))
       return ['totals', Math.min(seenMs, totals.untilMs)];
     const [, denied = Number.POSITIVE_INFINITY] = fall.ofTotals[0] ?? [];
     const isHidden = noiseOf(denied * RECENT_MS) > fall.good * RECENT_MS;
@@ -183,8 +204,7 @@ export class FollowedRoute {
     const responses = this.responses;
     const fromMs = Math.max(this.#changedMs, responses.untilMs - RECENT_MS);
     const usual = (this.#fall?.good ?? 0) * RECENT_MS;
-    return (
-      responses.sum(GOOD, fromMs) > Math.min(SHARE.back * usual, responses.sum(DENIED, fromMs))
-    );
+    const lost = responses.sum(this.stop?.sign === 'failures' ? FAILED : DENIED, fromMs);
+    return responses.sum(GOOD, fromMs) > Math.min(SHARE.back * usual, lost);
   }
 }

@@ -21,6 +21,7 @@ import {
   outcomeOf,
   Responses,
   STEADY,
+  STEP_MS,
 } from '../../requests/responses/responses.ts';
 import type { Backend } from '../backend.ts';
 import type { Proxies } from '../proxies.ts';
@@ -213,8 +214,10 @@ export class RouteStops {
     if (sum(GOOD) > sum(DENIED) + sum(FAILED)) return;
     for (const [sinceMs = 0, same] of Map.groupBy(stopped, ({ stop }) => stop?.sinceMs)) {
       const active = routes.filter(({ goodMs }) => goodMs > sinceMs - STEADY.ms);
+      // A stop may be found before `RECENT_MS` have passed.
+      const knownMs = same.reduce((ms, { responses }) => Math.max(ms, responses.untilMs), 0);
       const isQuiet = ({ stop, goodMs }: FollowedRoute) =>
-        stop !== undefined || goodMs < sinceMs + RECENT_MS;
+        stop !== undefined || goodMs < Math.min(sinceMs + RECENT_MS, knownMs - STEP_MS);
       if (isMost([...Map.groupBy(active, namespaceOf).values()], (own) => isMost(own, isQuiet)))
         for (const each of same) each.stop &&= { ...each.stop, isOfAllRoutes: true };
     }

@@ -31,6 +31,8 @@ export interface Symptom {
   readonly harmSeenMs?: UnixMs;
   /** Requests are known to have failed until this time. An alarm itself may fire long after its fault. */
   readonly failingMs?: UnixMs;
+  /** The failures have left a route of the workload without any good response. */
+  readonly isTotal?: true;
   /** When nothing fires any more: the time at which the last fault ended, if seen. Confirming the end takes longer. */
   readonly endedMs?: UnixMs;
   /** A few traces that show it, in hex. */

@@ -97,6 +97,8 @@ export interface Outage {
   readonly causedBy?: { readonly kind: string; readonly name: string; readonly shared: boolean };
   /** For `ResponsesStopped`: the HTTP status with which the workload's own pods now respond. */
   readonly status?: number;
+  /** For `ResponsesStopped`: the uid of the Job or CronJob whose run failed as they stopped. */
+  readonly jobUid?: string;
   /** Only for `ResponsesShifted`. */
   readonly shift?: ShiftDetails;
   /** For `ResponsesStopped` and `ResponsesShifted`: no change of the workload came before. */

@@ -7,10 +7,11 @@ import type { UnixMs } from '../runtime/clock.ts';
  * What shows that requests still arrive.
  * - `backend`, `proxy`: the backend or the proxy denies or redirects the route's requests. Metrics do not say which of
  *   the two does, so they always give `backend`.
+ * - `failures`: the route's requests get server errors, or no response.
  * - `totals`: the route has no requests, and the proxy fails more of all its requests than before.
  * - `none`: the route has no requests, and the proxy's totals are unknown, or too large to show them.
  */
-export type StopSign = 'backend' | 'proxy' | 'totals' | 'none';
+export type StopSign = 'backend' | 'proxy' | 'failures' | 'totals' | 'none';
 
 /** A route that used to serve steadily, and now has no good responses. Anyone can cause a 404, so this alone is no fault. */
 export interface StoppedRoute {

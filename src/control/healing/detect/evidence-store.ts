@@ -25,6 +25,8 @@ interface PolicyEvidence {
  * for the next round. Its size is bounded by the number of watched containers.
  */
 export class EvidenceStore {
+  /** The uids of the workloads with a route whose requests all fail. `Availability` renews them in each round. */
+  failingEntirely: ReadonlySet<string> = new Set();
   readonly #byPolicy = new Map<string, PolicyEvidence>();
   /** `null` until the first call of `retain`. All evidence is accepted until then. */
   #watched: ReadonlyMap<string, WatchedSubjects> | null = null;

@@ -6,7 +6,7 @@
  */
 
 import type { HealingPolicy } from '../../../api/healing-policy.ts';
-import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { type Evidence, subjectKey } from '../../../base/domain/evidence/evidence.ts';
 import type { WatchedPolicy } from '../../../kubernetes/cache/targets.ts';
 import type { EvidenceStore } from './evidence-store.ts';
 import { hasTriggerFor } from './triggers.ts';
@@ -21,11 +21,18 @@ export const symptomEvidence = (
 ): readonly Evidence[] =>
   watched.flatMap(({ policy }) => symptomsAmong(store.of(policy.metadata.uid), policy));
 
+const withTotalLoss = (evidence: Evidence, { failingEntirely }: EvidenceStore): Evidence =>
+  evidence.symptom && evidence.detector === 'ErrorRate' && failingEntirely.has(subjectKey(evidence))
+    ? { ...evidence, symptom: { ...evidence.symptom, isTotal: true } }
+    : evidence;
+
 export const firingSymptoms = (
   store: EvidenceStore,
   watched: readonly WatchedPolicy[],
 ): readonly Evidence[] =>
-  watched.flatMap(({ policy }) => symptomsAmong(store.firing(policy.metadata.uid), policy));
+  watched
+    .flatMap(({ policy }) => symptomsAmong(store.firing(policy.metadata.uid), policy))
+    .map((each) => withTotalLoss(each, store));
 
 /** Lists the firing alerts of triggers with `reportOnly`, which are no symptoms. */
 export const reportedAlerts = (

@@ -171,11 +171,11 @@ const whyNoRemedyForFinding = ({ deadlock, subject }: Evidence): string => {
   if (blockers.length === 0)
     return 'the blocker is unknown, and restarting a pod that only waits would make it worse';
   if (blockers.every(({ workload }) => workload?.uid !== subject.workload?.uid))
-    return 'this workload only waits; the blocker is in another one, where it needs its own `deadlock` trigger';
+    return 'this workload only waits; the blocker is in another one, whose policy must watch for a `deadlock` too';
   if (kind !== 'Cycle') return 'the policy has no `restart` step for the blocker';
   return blockers.length > MAX_TOGETHER
     ? `the call cycle has more than ${MAX_TOGETHER} stuck pods; delete all of them at once`
-    : 'a call cycle is replaced only as a whole: each of its workloads needs a `deadlock` trigger that fires and a `restart` step, in this namespace';
+    : 'a call cycle is replaced only as a whole: each of its workloads must be in this namespace, be seen stuck, and have a policy with `deadlock` and `restart`';
 };
 
 /** Says why no step is proposed for a fault whose cause is sure. */
@@ -208,7 +208,7 @@ const whyNoStepForCause = (
       `no action is taken, because the calls to ${name} do not arrive, and it reports no fault itself`,
     );
   const unwatched =
-    workload === null ? '' : '; no trigger fires there, so nothing is done there either';
+    workload === null ? '' : '; it shows no symptom of its own, so nothing is done there either';
   return open(
     'Inhibited',
     `no action on this workload would help, because the root cause is ${name}${unwatched}`,

@@ -118,6 +118,13 @@ const ofRuns = (facts: IncidentFacts, reading: Reading): HarmText | undefined =>
   const { kind, name: workload } = facts.spec.subject.workload;
   if (causingOutage(facts.status) === undefined) return undefined;
   const { isPast, period } = periodOf(facts, reading);
+  const victim = facts.status.problems?.find(({ down, state }) => down && state === 'Firing');
+  if (victim && !isPast)
+    return {
+      workload: victim.workload,
+      isTotal: true,
+      text: `${victim.workload} has given no good responses on one of its routes ${period}.`,
+    };
   return {
     workload,
     text: `The work of ${kind} ${workload} ${isPast ? 'was' : 'has been'} delayed ${period}.`,

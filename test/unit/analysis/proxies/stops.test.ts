@@ -64,7 +64,8 @@ it.each<[string, Mix[], string, boolean?]>([
   ['a night with the usual scanner', [{ 200: 1, 404: 2 }, { 404: 2 }], '- -'],
   ['a rate limit', [WELL, { 429: 1, 404: 0.05 }], '- -'],
   ['a rate limit that is counted as 4xx', [WELL, { 400: 1, 200: 0.5 }], '- -'],
-  ['server errors', [WELL, { 500: 1, 404: 0.05 }], '- -'],
+  ['server errors, and their end', [WELL, { 500: 1, 404: 0.05 }, WELL], '- failures -'],
+  ['server errors for a half', [WELL, { 500: 0.5, 200: 0.5 }], '- -'],
   ['a route that never served steadily', [{ 200: 0.003 }, { 404: 1 }], '- -'],
 ])('at any rate and scrape interval: %s', (_, mixes, signs, hasTotals = true) => {
   const seeds = Array.from({ length: 60 }, (_, seed) => seed + 1);

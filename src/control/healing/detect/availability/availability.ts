@@ -41,6 +41,8 @@ import { withCount } from './replica-history.ts';
 import { type AvailabilityVerdict, type Recalled, WorkloadWatch } from './workload-watch.ts';
 
 const INTERVAL_MS = 5_000;
+/** `round` is called about once a second, so one call falls into this time before the next evaluation. */
+const LAST_CALL_MS = 1_200;
 /** Unchanged evidence is stored again after this time. */
 const RENEWAL_MS = 60_000;
 
@@ -122,6 +124,7 @@ const outageOf = (finding: Finding, ready: number, workload: WorkloadFacts): Out
     ...(causedBy && { causedBy }),
     ...(object && { object }),
     ...(finding.status !== undefined && { status: finding.status }),
+    ...(finding.jobUid && { jobUid: finding.jobUid }),
     ...(finding.shift && { shift: finding.shift }),
     ...(finding.isUnexplained && { isUnexplained: true }),
     ...(doubt !== undefined && { doubt }),
@@ -228,7 +231,9 @@ export class Availability {
   /** Evaluates every selected workload, if that is due. Only the leader reads Events and Nodes. */
   round(watched: readonly WatchedPolicy[], isLeading: boolean): void {
     const { clock, state } = this.#ports;
-    if (clock.monoMs() < this.#dueAtMs) return;
+    const dueInMs = this.#dueAtMs - clock.monoMs();
+    if (dueInMs > 0 && dueInMs <= LAST_CALL_MS) this.#stops.refresh();
+    if (dueInMs > 0) return;
     this.#dueAtMs = clock.monoMs() + INTERVAL_MS;
     const nowMs = clock.wallMs();
     const previousWatches = this.#watches;
@@ -238,6 +243,7 @@ export class Availability {
       .flatMap(({ targets }) => targets.workloads)
       .filter(({ desiredReplicas }) => desiredReplicas > 0);
     this.#stops.round(runningWorkloads.map(({ ref }) => ref));
+    this.#store.failingEntirely = this.#stops.failingEntirely;
     const watchers = watched.flatMap(({ policy, targets }) =>
       triggersOf(policy).map(({ trigger, ...limits }) => {
         const otherSymptoms = this.#store

@@ -21,6 +21,7 @@ export interface Finding
     | 'doubt'
     | 'causedBy'
     | 'status'
+    | 'jobUid'
     | 'shift'
     | 'isUnexplained'
   > {
@@ -116,8 +117,10 @@ export const withheldFinding = (finding: Finding, isWithheld: () => boolean): Fi
   const { parts } = finding;
   const message = unlessWithheld(finding.message, isWithheld);
   const quote = unlessWithheld(parts?.quote ?? '', isWithheld);
-  if (message === finding.message && quote === (parts?.quote ?? '')) return finding;
-  return { ...finding, message, ...(parts && { parts: { ...parts, quote } }) };
+  const fix = unlessWithheld(finding.fix, isWithheld);
+  if (message === finding.message && quote === (parts?.quote ?? '') && fix === finding.fix)
+    return finding;
+  return { ...finding, message, fix, ...(parts && { parts: { ...parts, quote } }) };
 };
 
 /**

@@ -7,9 +7,10 @@
 import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import { NODE_DELETION } from '../../../../base/domain/evidence/platform.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { textQuote } from '../../../../base/domain/telemetry/quotation.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { Port } from '../../../../kubernetes/objects/pod-ports.ts';
-import { isProbeTimeout } from '../investigate/probes.ts';
+import { isProbeTimeout, printedBy } from '../investigate/probes.ts';
 import { crashingContainers } from './crashing-containers.ts';
 import { type Evaluation, type Finding, type ObjectEvent, obstacleIn, saying } from './finding.ts';
 import { schedulingFinding } from './scheduling.ts';
@@ -100,6 +101,12 @@ const probeFailureIn = (events: readonly ObjectEvent[], kind: string): ObjectEve
     ({ reason, message }) => reason === 'Unhealthy' && message.toLowerCase().startsWith(kind),
   );
 
+/** A probe that prints something has reached the program, so its output says more than its settings. */
+const fixByOutput = (failure: ObjectEvent | undefined): string | undefined => {
+  const output = printedBy(failure);
+  return output && `correct the state that its probe reports: ${textQuote(output)}`;
+};
+
 /** Finds a probe on a port that the pod does not declare, unless something has answered there. */
 const wrongProbePort = (
   pod: ObservedPod,
@@ -163,7 +170,9 @@ const killedByProbe = (pod: ObservedPod, events: readonly ObjectEvent[]): Reason
         `the kubelet keeps killing container ${container} of pod ${facts.name}, because its ${kind} probe fails`,
         failure,
       ),
-      fix: `check the path and timeout of its ${kind}Probe; if it only starts slowly, give it more time with a startupProbe`,
+      fix:
+        fixByOutput(failure) ??
+        `check the path and timeout of its ${kind}Probe; if it only starts slowly, give it more time with a startupProbe`,
       container,
     };
   }
@@ -253,7 +262,7 @@ const notReady = (
       `pod ${facts.name} runs, but ${container ? `its container ${container} ` : ''}is ${state}`,
       failure,
     ),
-    fix: 'check the path and port of its probes, and what they depend on',
+    fix: fixByOutput(failure) ?? 'check the path and port of its probes, and what they depend on',
     ...(container && { container }),
   };
 };

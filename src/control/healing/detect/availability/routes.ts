@@ -1,15 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Finds a route (Ingress or HTTPRoute) that is meant for a workload, but names a Service or a port that does not
- * exist.
+ * exist, or was pointed at a Service that selects no pod.
  */
 
 import { AT_ONCE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { BrokenBackend } from '../../../../kubernetes/cache/route-index.ts';
+import { serviceOf } from '../platform/backends.ts';
 import type { Evaluation, Finding } from './finding.ts';
-import { isPartOf, type ServiceContext, stemOf } from './services.ts';
+import { isPartOf, leadsElsewhere, pairsOf, type ServiceContext, stemOf } from './services.ts';
 import type { WithChanges } from './stopped.ts';
+
+type Labels = Readonly<Record<string, string>>;
+/** `selector` is set if Service and port exist, but no pod has these labels. */
+type DeadBackend = BrokenBackend & { readonly selector?: Labels };
+
+const selects = (selector: Labels, labels: Labels): boolean =>
+  Object.keys(selector).length > 0 && isPartOf(selector, labels);
 
 /**
  * The Ingress names the Service's targetPort instead of its port. ingress-nginx accepts that; most controllers do
@@ -32,10 +40,7 @@ const isMeantForWorkload = (
   // No edit has broken this backend, so it has probably always named the targetPort, with a controller that accepts it.
   if (namesTargetPort(backend) && previousSelector === undefined) return false;
   const selector = existingService?.selector ?? previousSelector;
-  if (selector !== undefined)
-    return (
-      Object.keys(selector).length > 0 && pods.some(({ facts }) => isPartOf(selector, facts.labels))
-    );
+  if (selector !== undefined) return pods.some(({ facts }) => selects(selector, facts.labels));
   const workloadStem = stemOf(workload.ref.name);
   if (stemOf(service) === workloadStem) return true;
   // Last, try the route's own name. A route with several backends does not count: charts often keep paths for
@@ -43,15 +48,26 @@ const isMeantForWorkload = (
   return isOnly && name.replace(/-(?:ingress|route)$/, '') === workloadStem;
 };
 
-export const routeFinding = (backend: BrokenBackend, sinceMs: UnixMs): Finding => {
-  const { kind, name, service, port, found: existingService } = backend;
-  const target = existingService
-    ? `port ${port} of Service ${service}, which has only ${existingService.ports.slice(0, 8).join(', ')}`
-    : `Service ${service}, which does not exist`;
+const faultOf = ({ service, port, found, selector }: DeadBackend) => {
+  if (selector)
+    return {
+      target: `Service ${service}, which selects no pod: none has ${pairsOf(selector).join(',')}`,
+      cure: 'the selector of',
+    };
+  if (!found) return { target: `Service ${service}, which does not exist`, cure: 'create' };
+  return {
+    target: `port ${port} of Service ${service}, which has only ${found.ports.slice(0, 8).join(', ')}`,
+    cure: 'the ports of',
+  };
+};
+
+export const routeFinding = (backend: DeadBackend, sinceMs: UnixMs): Finding => {
+  const { kind, name, service } = backend;
+  const { target, cure } = faultOf(backend);
   return {
     reason: 'RouteBackend',
     message: `${kind} ${name} sends requests to ${target}`,
-    fix: `correct the backend of the ${kind}, or ${existingService ? 'the ports of' : 'create'} the Service`,
+    fix: `correct the backend of the ${kind}, or ${cure} the Service`,
     command: `describe ${kind.toLowerCase()}/${name}`,
     service,
     sinceMs,
@@ -81,6 +97,26 @@ const wasMisdirected = (
   });
 };
 
+/**
+ * Finds a backend that led to the workload's pods before an edit, and whose Service now selects none. Other empty
+ * Services are normal: charts keep routes to components that are turned off.
+ */
+const emptyBackendOf = (context: ServiceContext): DeadBackend | undefined => {
+  const { state, workload, pods, recalled } = context;
+  const { namespace } = workload.ref;
+  const ledHere = ({ service, ledTo }: Pick<BrokenBackend, 'service' | 'ledTo'>): boolean =>
+    pods.some(({ facts }) => service === recalled || (ledTo && selects(ledTo, facts.labels)));
+  for (const { kind, name, backends } of state.routes.in(namespace))
+    for (const backend of backends.filter(ledHere)) {
+      const service = serviceOf(state, namespace, backend.service);
+      if (service && !leadsElsewhere(service, context)) {
+        const isOnly = backends.length === 1;
+        return { ...backend, kind, name, isOnly, found: undefined, selector: service.selector };
+      }
+    }
+  return undefined;
+};
+
 export class RouteWatch {
   #sinceMs: UnixMs | undefined;
 
@@ -92,9 +128,10 @@ export class RouteWatch {
     context: ServiceContext & WithChanges,
     { nowMs, afterMs, afterChangeMs = Infinity, past }: Evaluation,
   ): Finding | 'pending' | null {
-    const broken = context.state.routes
-      .brokenIn(context.workload.ref.namespace)
-      .find((each) => isMeantForWorkload(each, context));
+    const broken =
+      context.state.routes
+        .brokenIn(context.workload.ref.namespace)
+        .find((each) => isMeantForWorkload(each, context)) ?? emptyBackendOf(context);
     if (broken === undefined) {
       this.#sinceMs = undefined;
       return null;

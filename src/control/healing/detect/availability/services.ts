@@ -22,7 +22,7 @@ type Mismatch = Pick<Finding, 'reason' | 'message' | 'fix' | 'doubt'>;
 /** How many Services are checked for one workload. */
 const MAX_SERVICES = 16;
 
-const pairsOf = (labels: Labels): readonly string[] =>
+export const pairsOf = (labels: Labels): readonly string[] =>
   Object.entries(labels).map(([key, value]) => `${key}=${value}`);
 
 export const isPartOf = (part: Labels, whole: Labels): boolean =>
@@ -99,7 +99,7 @@ export const selectedBy = (
   state.pods(namespace).filter(({ facts }) => !hasEnded(facts) && isPartOf(selector, facts.labels));
 
 /** Returns whether the Service selects other pods, or would select those of another workload that has none Ready. */
-const leadsElsewhere = (service: ServiceFacts, context: ServiceContext): boolean =>
+export const leadsElsewhere = (service: ServiceFacts, context: ServiceContext): boolean =>
   selectedBy(service, context).length > 0 ||
   context.state.workloads(service.namespace).some(
     (other) =>

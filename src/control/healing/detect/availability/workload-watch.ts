@@ -16,7 +16,7 @@ import {
   PROGRESS_DEADLINE_MS,
 } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
-import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
+import { isProgramFailure, RESPONSES_STOPPED } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { withoutNumbers } from '../../../../kubernetes/client/write-status.ts';
@@ -39,6 +39,9 @@ export const CALM_MS = 30_000;
 const CONFIRMATION_MS = 10_000;
 /** Replaces `CONFIRMATION_MS` for a finding that follows a change. */
 const CONFIRMATION_AFTER_CHANGE_MS = CONFIRMATION_MS / 2;
+
+/** An only pod that restarts may leave its route without a good response for this long, however fast it once started. */
+const RESTART_GAP_MS = 40_000;
 
 /** The reasons of Incidents that name a Service without blaming it. */
 const ROUTE_REASONS: readonly unknown[] = [
@@ -126,6 +129,12 @@ const blocksRollout = (
   const hasKnownCause =
     reason === 'KilledByProbe' || (reason !== 'NodeLost' && !isProgramFailure(reason));
   return hasKnownCause && nowMs - sinceMs >= progressDeadlineMs;
+};
+
+/** The analysis has confirmed a stop already. */
+const confirmationOf = ({ reason, followsChange }: Finding): number => {
+  if (reason === RESPONSES_STOPPED) return 0;
+  return followsChange ? CONFIRMATION_AFTER_CHANGE_MS : CONFIRMATION_MS;
 };
 
 /** Prefers a present fault to a latent one, then a cause outside the program, then the reason already reported. */
@@ -303,7 +312,7 @@ export class WorkloadWatch {
   }
 
   /**
-   * Reports a total outage sooner if it follows a change, by running the checks again with the shorter wait
+   * Reports a total outage sooner if it follows a change or a new pod, by running the checks again with the shorter wait
    * `afterChange`. It also updates `#hasServed` and `#downSinceMs`, so it must be called in every round.
    * `isCutOff` means that no pod is Ready, or that a broken Service or route keeps requests from the pods.
    */
@@ -321,6 +330,13 @@ export class WorkloadWatch {
       mayBreak(each, this.#hasServed),
     );
     const hasRecentChange = changes.length > 0;
+    // A pod that was only replaced is no change. It counts like one while the requests of its route are being lost.
+    const isReplacementOverdue =
+      nowMs - this.#downSinceMs >= RESTART_GAP_MS &&
+      (input.stoppedRoutes?.() ?? []).some(
+        ({ sign, sinceMs }) =>
+          sign !== 'none' && pods.every(({ facts }) => facts.createdAtMs >= sinceMs - CALM_MS),
+      );
     const withShorterWait = { ...evaluation, afterMs: afterChangeMs };
     // How long a new template takes to start is not known, so it gets twice the time of the previous one. The check of
     // a pod adds the wait `afterChangeMs` to that time, so it is subtracted here.
@@ -355,7 +371,10 @@ export class WorkloadWatch {
       // Secrets are not watched, so no change is recorded when one is deleted. But a workload that has served had its
       // config, so config that is missing now must have been deleted.
       const wasConfigDeleted = this.#hasServed && each.reason === 'ConfigMissing';
-      return hasRecentChange || wasConfigDeleted ? { ...each, followsChange: true } : [];
+      const isOverdue = isReplacementOverdue && each.reason === 'NotReady';
+      return hasRecentChange || wasConfigDeleted || isOverdue
+        ? { ...each, followsChange: true }
+        : [];
     });
   }
 
@@ -386,8 +405,7 @@ export class WorkloadWatch {
       return { state: isWell && !this.#outage ? 'available' : 'waiting' };
     }
     this.#findingsSinceMs ??= nowMs;
-    const confirmationMs = best.followsChange ? CONFIRMATION_AFTER_CHANGE_MS : CONFIRMATION_MS;
-    if (!this.#outage && nowMs - this.#findingsSinceMs < confirmationMs)
+    if (!this.#outage && nowMs - this.#findingsSinceMs < confirmationOf(best))
       return { state: 'waiting' };
     const sinceMs = this.#outage?.sinceMs ?? best.sinceMs;
     const message = best.message.slice(0, OUTAGE_LIMITS.message).toWellFormed();

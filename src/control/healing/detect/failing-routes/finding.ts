@@ -82,7 +82,7 @@ const describeErrors = (
       fix: 'check that backend, and its endpoints',
     };
   return {
-    message: `${message}, but no trigger of its workload fires`,
+    message: `${message}, but its workload shows no symptom`,
     fix: `check the logs of the pods, then ${MIDDLEWARES}`,
   };
 };

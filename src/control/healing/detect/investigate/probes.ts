@@ -6,6 +6,7 @@ import type { ProbeClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { maskedLines, quoteOf } from '../../../../base/domain/telemetry/log-text.ts';
 import { classifyError } from '../../../../base/domain/telemetry/logs/error-classes.ts';
+import { classText } from '../../../../base/domain/telemetry/quotation.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import type { ObjectEvent } from '../availability/finding.ts';
 import { podRefOf } from './pod-logs.ts';
@@ -52,7 +53,7 @@ export const withQuotedOutput = <Event extends ObjectEvent>(
     outcome === 'errored' ||
     RESULTS.some(({ result, pattern }) => result !== 'Redirect' && pattern.test(output));
   if (output === '' || isFromKubelet) return event;
-  const shown = isWithheld() ? (classifyError(output)[0] ?? '') : quoteOfOutput(output);
+  const shown = isWithheld() ? classText(classifyError(output)[0] ?? '') : quoteOfOutput(output);
   return { ...event, message: event.message.slice(0, -output.length) + shown };
 };
 
@@ -73,6 +74,15 @@ const resultOf = ({ message, lastMs }: ObjectEvent) => {
       lastMs,
     },
   ];
+};
+
+/** Returns what the command of a failed probe has printed. The Event must have passed `withQuotedOutput`. */
+export const printedBy = (event: ObjectEvent | undefined): string | undefined => {
+  const [, , outcome, output = ''] = MESSAGE.exec(event?.message ?? '') ?? [];
+  const isFromKubelet = outcome !== 'failed' || RESULTS.some(({ pattern }) => pattern.test(output));
+  return isFromKubelet || !/\p{L}/u.test(output)
+    ? undefined
+    : output.slice(0, MAX.quote).toWellFormed();
 };
 
 export const isProbeTimeout = (event: ObjectEvent): boolean =>

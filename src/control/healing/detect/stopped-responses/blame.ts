@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds the change after which the good responses of a route have stopped. It may be a change of the workload behind
- * the route, or of the proxy.
+ * Finds what came before the good responses of a route stopped: a change of the workload behind the route or of the
+ * proxy, a failed Job, or an ordinary restart.
  */
 
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import {
   isHomeostatChange,
   isRestartOnly,
@@ -16,10 +17,17 @@ import { changesSamePart, isDeployTool } from '../../../../base/domain/diagnosis
 import type { Shift, StoppedRoute } from '../../../../base/domain/evidence/stopped-route.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
+import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { CHANGED_MS, mayBreak } from '../availability/after-change.ts';
+import { hasEnded } from '../availability/evictions.ts';
 
 /** A proxy applies a change, or learns of a Ready pod, within this time. */
 const APPLIED_MS = 15_000;
+
+/** A client has connected again within this time after its backend is Ready. */
+const RECONNECTED_MS = 30_000;
+/** How long before a stop or a shift a restart, a failed Job or a change of a backend counts. */
+export const BEFORE_MS = 120_000;
 
 /** A shift that begins this soon after an undo may be what the undo has left of the fault. */
 const AFTER_UNDO_MS = 90_000;
@@ -107,6 +115,38 @@ export const couldServe = ({ workload, seenMs }: StoppedRoute | Shift, state: St
       ({ facts, readySinceMs }) =>
         !facts.deleting && (readySinceMs ?? seenMs) <= seenMs - APPLIED_MS,
     );
+
+/**
+ * Returns whether another workload of the namespace has been between its old and its new pods during a stop, as a
+ * database of one pod is in a restart. If that lasts, its own outage is reported.
+ */
+export const isInGapOfNeighbor = (
+  { workload, sinceMs, seenMs }: StoppedRoute,
+  state: Pick<ClusterState, 'workloads' | 'podsOf'>,
+): boolean =>
+  state.workloads(workload.namespace).some(({ ref }) => {
+    const pods = state.podsOf(ref.uid).filter(({ facts }) => !hasEnded(facts));
+    const isInGap = ({ facts, readySinceMs }: ObservedPod): boolean =>
+      facts.deleting ||
+      (facts.createdAtMs >= sinceMs - BEFORE_MS &&
+        (readySinceMs ?? seenMs) > seenMs - RECONNECTED_MS);
+    return ref.uid !== workload.uid && pods.length > 0 && pods.every(isInGap);
+  });
+
+/** Finds a Job of the namespace that ran at a stop, or just before it, and has failed. One that keeps failing is no clue. */
+export const failedJobAt = (
+  { workload, sinceMs, latestMs }: StoppedRoute,
+  state: Pick<ClusterState, 'allWorkloads' | 'runsOf'>,
+) =>
+  state
+    .allWorkloads(workload.namespace)
+    .filter(({ ref }) => isBatch(ref))
+    .flatMap(({ ref }) =>
+      (state.runsOf(ref) ?? [])
+        .filter((run, at, runs) => run.state === 'Failed' && runs[at - 1]?.state !== 'Failed')
+        .filter(({ startMs, endMs }) => startMs <= latestMs && endMs >= sinceMs - BEFORE_MS)
+        .map(({ name }) => ({ name, ownerUid: ref.uid })),
+    )[0];
 
 /** An autoscaler follows the traffic, so its scaling comes with any scanner. An unknown manager may be one. */
 export const isManualScaling = (change: WorkloadChange): boolean =>

@@ -31,11 +31,9 @@ import {
   STALL_TEXTS,
   stallOf,
 } from '../investigate/workers/stall.ts';
-import { isManualScaling } from './blame.ts';
+import { BEFORE_MS, isManualScaling } from './blame.ts';
 import { withCorroboration } from './finding.ts';
 
-/** How long before a shift a restart, or a change of a backend, counts. */
-const BEFORE_MS = 120_000;
 /** A healthy program logs a failed call now and then. */
 const FREQUENT = { count: 4, perMinute: 4, rise: 4 } as const;
 /** A rejected request leaves errors about logins, permissions, files, statements and connections, but none of these. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Words the finding for a route whose good responses have stopped: after a change, or with a redirect that a probe
- * confirms. Also words that for a shift.
+ * Words the finding for a route whose good responses have stopped: after a change or a failed Job, or with a redirect
+ * that a probe confirms. Also words that for a shift.
  */
 
 import { serves } from '../../../../base/domain/actions/healing.ts';
@@ -39,6 +39,7 @@ const signText = ({ sign, status }: StoppedRoute): string =>
   ({
     backend: `requests now get status ${statusText(status)}`,
     proxy: `the proxy now responds with status ${status}`,
+    failures: 'requests now fail',
     totals: 'the proxy now rejects requests instead of passing them on',
     none: 'the proxy no longer passes any request on',
   })[sign];
@@ -68,9 +69,23 @@ export const findingOf = ({ stop, workload, change }: Blame): Finding => {
     ...(!blamesProxy && { service: stop.service }),
     ...(change && { object: { kind: change.object.kind, name: change.object.name } }),
     ...(change && changesProgram(change) && !blamesProxy && { status: stop.status }),
-    followsChange: true,
   };
 };
+
+export const jobFinding = (
+  stop: StoppedRoute,
+  job: { readonly name: string; readonly ownerUid: string },
+): Finding => ({
+  reason: RESPONSES_STOPPED,
+  message: `good responses ${routeText(stop)} stopped when Job ${job.name} failed; ${signText(stop)}`,
+  fix: 'check whether that Job has left its work half done, and finish or undo it',
+  command: `logs job/${job.name}`,
+  sinceMs: stop.sinceMs,
+  service: stop.service,
+  status: stop.status,
+  jobUid: job.ownerUid,
+  isUnexplained: true,
+});
 
 /**
  * Reports redirects only if the kubelet's probe gets them too. A client can cause its own redirect, but not the

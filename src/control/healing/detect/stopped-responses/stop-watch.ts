@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds outages that show no server errors: a route that had good responses now gets only 4xx or redirects, or no
- * requests at all. The analysis detects such a stop. It becomes a finding only if a change explains it or a probe
- * confirms it. A shift, which may be of a part of the responses, is in shift-findings.ts.
+ * Follows the routes that have lost their good responses, which the analysis detects. Server errors are a fault by
+ * themselves: the trigger `errorRate` reports them, and the loss makes that urgent. Any client can cause a 4xx or a
+ * redirect, or stay away, so such a stop becomes a finding only with a change, a failed Job or a redirected probe.
+ * A shift, which may be of a part of the responses, is in shift-findings.ts.
  * `Availability` calls `round`, and passes each finding to the watch of its workload.
  */
 
@@ -14,8 +15,8 @@ import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import type { HealingPorts } from '../../ports.ts';
 import type { EventsOf, Finding } from '../availability/finding.ts';
 import type { Recalled } from '../availability/workload-watch.ts';
-import { blameFor } from './blame.ts';
-import { findingOf, redirectFinding, UNDO } from './finding.ts';
+import { blameFor, couldServe, failedJobAt, isInGapOfNeighbor } from './blame.ts';
+import { findingOf, jobFinding, redirectFinding, UNDO } from './finding.ts';
 import { ShiftFindings } from './shift-findings.ts';
 
 /**
@@ -62,6 +63,15 @@ export class StopWatch {
     return this.#lastResult?.stopped.filter(({ workload }) => workload.uid === uid) ?? [];
   }
 
+  /** The uids of the workloads with a route whose requests all fail, although no restart explains that. */
+  get failingEntirely(): ReadonlySet<string> {
+    const { state } = this.#ports;
+    const failing = this.#lastResult?.stopped
+      .filter((stop) => stop.sign === 'failures' && couldServe(stop, state))
+      .filter((stop) => !isInGapOfNeighbor(stop, state));
+    return new Set(failing?.map(({ workload }) => workload.uid));
+  }
+
   /**
    * Takes over the finding in an open Incident. After a restart the analysis has never seen the route work, so it
    * finds no stop.
@@ -89,7 +99,8 @@ export class StopWatch {
   round(workloads: readonly WorkloadRef[]): void {
     const watched = new Map(workloads.map((each) => [each.uid, each]));
     const { stopped = [], serving = [] } = this.#lastResult ?? {};
-    for (const stop of stopped) this.#explain(stop, (uid) => watched.has(uid));
+    for (const stop of stopped)
+      if (stop.sign !== 'failures') this.#explain(stop, (uid) => watched.has(uid));
     for (const [uid, current] of this.#findings) {
       const workload = watched.get(uid);
       if (!workload || !this.#lasts(workload, current, stopped, serving))
@@ -105,11 +116,16 @@ export class StopWatch {
       this.#lastResult?.shifted.filter((each) => !isExplained(each)),
     );
     if (workloads.length === 0) this.#lastResult = undefined;
-    else if (!this.#isQuerying) void this.#query();
+    else void this.#query();
+  }
+
+  /** Queries the analysis once more, so that the next round does not act on a result that is a round old. */
+  refresh(): void {
+    if (this.#lastResult) void this.#query();
   }
 
   /**
-   * Records a finding for a stopped route, if a change or a probe explains the stop. A workload keeps its first
+   * Records a finding for a stopped route, if a change or a clue explains the stop. A workload keeps its first
    * finding, with the two exceptions below.
    */
   #explain(stop: StoppedRoute, isWatched: (uid: string) => boolean): void {
@@ -123,10 +139,16 @@ export class StopWatch {
     // warns of the denial.
     const isDenied = known?.status !== undefined && DENIALS.includes(stop.status);
     if (!isWatched(uid) || (known && !isBetter && !isDenied)) return;
-    const finding = blame
-      ? findingOf(blame)
-      : redirectFinding(stop, state.podsOf(uid), this.#eventsOf);
+    const finding = blame ? findingOf(blame) : this.#findingByClue(stop);
     if (finding) this.#findings.set(uid, { finding, seenMs: stop.seenMs });
+  }
+
+  #findingByClue(stop: StoppedRoute): Finding | undefined {
+    const { state } = this.#ports;
+    const job = stop.sign === 'backend' && couldServe(stop, state) && failedJobAt(stop, state);
+    return job
+      ? jobFinding(stop, job)
+      : redirectFinding(stop, state.podsOf(stop.workload.uid), this.#eventsOf);
   }
 
   /** Returns whether a finding still applies, and updates when its stop was last seen. */
@@ -152,6 +174,7 @@ export class StopWatch {
   }
 
   async #query(): Promise<void> {
+    if (this.#isQuerying) return;
     this.#isQuerying = true;
     // If the query fails, no finding begins or ends.
     this.#lastResult = await this.#ports.analysis

@@ -16,6 +16,7 @@ import {
   subjectKey,
 } from '../../../../base/domain/evidence/evidence.ts';
 import { ERROR_TRAITS } from '../../../../base/domain/telemetry/logs/error-traits.ts';
+import { hasQuote } from '../../../../base/domain/telemetry/quotation.ts';
 import { usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { originOf } from '../causes/error-meanings.ts';
@@ -382,6 +383,10 @@ export const adviceOnLead = (decision: Decision): Advice | undefined => {
       command: logs(`pod/${pod}`),
     };
   }
+  // These two checks only guess at the reason, which the output of a probe may state.
+  const ofProbe = leads.fault.symptoms.find(({ outage }) => hasQuote(outage?.advice.text ?? ''));
+  if (ofProbe?.outage && (check === 'Maintenance' || check === 'NotKnown'))
+    return { subject: ofProbe.subject.workload?.name, ...ofProbe.outage.advice };
   if (restsOnLead(check)) return { subject: name, text: stepOnLead(decision), command };
   // No lead names a cause. There is still advice if a probe that used to pass now fails in every replica.
   if (check !== 'NotKnown' || !failsSoundProbe(leads)) return undefined;

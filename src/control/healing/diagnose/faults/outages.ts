@@ -182,14 +182,14 @@ export const placeOf = (
 };
 
 /**
- * Returns a key that the outages of one fault have in common: within a namespace, their lost node, or else their
- * Service, or else their workload.
+ * Returns a key that the outages of one fault have in common: within a namespace, their lost node, or else the
+ * Job that failed as responses stopped, or else their Service, or else their workload.
  */
 const sharedKey = (evidence: OutageEvidence): string => {
-  const { reason, nodes, service } = evidence.outage;
+  const { reason, nodes, service, jobUid } = evidence.outage;
   const namespace = namespaceOf(evidence);
   if (reason === 'NodeLost') return `${namespace} node ${nodes[0]}`;
-  const shared = service && `service ${service}`;
+  const shared = jobUid ?? (service && `service ${service}`);
   return `${namespace} ${shared ?? subjectKey(evidence)}`;
 };
 

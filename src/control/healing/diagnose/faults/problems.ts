@@ -230,7 +230,9 @@ export const nextProblems = (
   const now = timeText(nowMs);
   for (const symptom of symptoms) {
     const before = byKey.get(problemKey(symptom));
-    const isFullOutage = symptom.outage !== undefined && outageLevel(symptom.outage) === 'Outage';
+    const isFullOutage = symptom.outage
+      ? outageLevel(symptom.outage) === 'Outage'
+      : symptom.symptom?.isTotal;
     byKey.set(problemKey(symptom), {
       state: before?.state ?? 'Firing',
       lastTransitionTime: before?.lastTransitionTime ?? now,

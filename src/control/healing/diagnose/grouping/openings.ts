@@ -73,14 +73,15 @@ const mayFireSoon = (evidence: Evidence): boolean =>
   (evidence.detector === 'RolloutRegression' && evidence.classification === 'unknown');
 
 /**
- * Returns whether requests have failed for `OVERDUE_MS`. An onset is the start of a batch of samples, so the failures
- * began half a batch later on average.
+ * Returns whether all requests of a route fail, or some have for `OVERDUE_MS`. An onset is the start of a batch of
+ * samples, so the failures began half a batch later on average.
  */
 const isOverdue = ({ symptoms }: Fault, { nowMs }: Observations): boolean =>
   symptoms.some(
     (each) =>
-      each.symptom?.failingMs !== undefined &&
-      nowMs - beganAtMs(each) - each.sampleIntervalMs / 2 >= OVERDUE_MS,
+      each.symptom?.isTotal ||
+      (each.symptom?.failingMs !== undefined &&
+        nowMs - beganAtMs(each) - each.sampleIntervalMs / 2 >= OVERDUE_MS),
   );
 
 /**

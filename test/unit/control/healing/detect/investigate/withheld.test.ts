@@ -68,7 +68,7 @@ it('a scan withholds the log of a marked pod that has no owner', async () => {
 
 it.each([
   ["no space left for 'Okafor'", false, "no space left for '*'"],
-  ["no space left for 'Okafor'", true, 'NoSpace'],
+  ["no space left for 'Okafor'", true, 'no space'],
   ['HTTP probe failed with statuscode: 503', true, 'HTTP probe failed with statuscode: 503'],
 ])('quotes the output %j of a probe', (output, isWithheld, shown) => {
   const event = { reason: 'Unhealthy', message: `Readiness probe failed: ${output}`, lastMs: 0 };
