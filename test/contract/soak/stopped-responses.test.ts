@@ -89,6 +89,7 @@ describe.each([
     });
     const { recorder } = await play({
       ...base,
+      approverS: null,
       edge: { ...base.edge!, proxy: undefined, allowEmptyServices: false, addRoutersLabels: false },
       intervals: { ...base.intervals, scrapeS: 15 },
       services: [proxy, { ...application('wiki'), ...wiki }, application('forum')],
@@ -110,9 +111,10 @@ describe.each([
       expect(status?.diagnosis?.advice).toMatch(
         new RegExp(`: helm rollback \\S+ REVISION -n ${owner}$`),
       );
-      expect(status?.summary?.todo).toContain('helm rollback');
+      expect(status?.summary?.todo).toMatch(/helm rollback|homeostat approve/);
       expect(JSON.stringify(status)).not.toMatch(owner === PROXY ? /wiki|forum/ : /forum/);
-      expect([records, pages.map(({ namespace }) => namespace)]).toEqual([[], [owner]]);
+      expect(records.filter(({ object }) => object.status?.actedAt)).toEqual([]);
+      expect(pages.map(({ namespace }) => namespace)).toEqual([owner]);
       expect(
         incidents.find(({ object }) => object.status?.state === 'Resolved')?.atS,
       ).toBeGreaterThan(AT_S + FOR_S);
