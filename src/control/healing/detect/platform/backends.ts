@@ -26,8 +26,11 @@ const byName = oncePer(
 );
 
 /** `undefined`: the Service is missing, or has no selector. */
-export const serviceOf = (state: View['state'], namespace: string, name: string) =>
-  byName(state.services()).get(`${namespace}/${name}`);
+export const serviceOf = (
+  state: Pick<View['state'], 'services'>,
+  namespace: string,
+  name: string,
+) => byName(state.services()).get(`${namespace}/${name}`);
 
 /**
  * Returns whether a pod is Ready. If no pod is known, they may not have been read, so the workloads' status decides.
