@@ -21,10 +21,10 @@ export const previewLines = (preview: readonly Previewed[]): readonly string[] =
   const secrets = written.filter((each) => isSecret(each) && each.effect === 'change');
   return [
     ...written.flatMap((object) => [
-      `  ${object.effect} ${objectText(object)}`,
-      ...(object.differences ?? []).map((each) => `    ${differenceText(each, isSecret(object))}`),
+      `${object.effect} ${objectText(object)}`,
+      ...(object.differences ?? []).map((each) => `- ${differenceText(each, isSecret(object))}`),
     ]),
-    written.length === 0 && '  No object differs from that revision.',
+    written.length === 0 && 'No object differs from that revision.',
     untouched.length > 0 && `The same in both revisions, and not written: ${namesOf(untouched)}.`,
     secrets.length > 0 &&
       `The old values of ${namesOf(secrets)} return. If a password was rotated, the old one may no longer work, or may be one that has leaked.`,

@@ -17,6 +17,7 @@ import { pipeline } from 'node:stream/promises';
 import { objectPath } from '../../kubernetes/client/resource.ts';
 import type { Endpoint } from '../../kubernetes/client/transport/credentials.ts';
 import { buildDispatcher } from '../../kubernetes/client/transport/dispatcher.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { controlsAccess } from './bounds.ts';
 import type { ReleaseObject } from './preview.ts';
 
@@ -37,6 +38,12 @@ export const isWriteInBounds = (path: string, ownNamespace: string): boolean => 
   return namespace === ownNamespace && !controlsAccess({ group, resource });
 };
 
+/** Helm takes an object's namespace from the response, and deletes the object if it then finds no match. */
+const asServed = ({ manifest, namespace }: ReleaseObject): object => ({
+  ...manifest,
+  metadata: { ...Object(at(manifest, 'metadata')), namespace },
+});
+
 const respond = (response: ServerResponse, code: number, body: object): void => {
   response.writeHead(code, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 };
@@ -55,7 +62,7 @@ export const startRelay = async (
   cleanup.defer(() => dispatcher.destroy());
   const upstream = new URL(endpoint.server);
   const manifests = new Map(
-    untouched.map((each) => [decodeURIComponent(objectPath(each.type, each)), each.manifest]),
+    untouched.map((each) => [decodeURIComponent(objectPath(each.type, each)), asServed(each)]),
   );
   // Other users of this machine can reach the port, but cannot read this from the kubeconfig.
   const prefix = `/${crypto.randomUUID()}`;

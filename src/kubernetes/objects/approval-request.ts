@@ -156,6 +156,19 @@ export const mismatchOf = (
 export const isHelmReport = ({ spec }: HealingApproval): boolean =>
   spec.helm?.outcome !== undefined;
 
+/** Returns whether the plugin has already reported on an approval, so that nobody would run `helm` for it. */
+export const isSpent = (
+  { metadata, spec }: HealingApproval,
+  all: readonly HealingApproval[],
+): boolean =>
+  spec.helm !== undefined &&
+  all.some(
+    (each) =>
+      each.spec.helm?.approval === metadata.name &&
+      each.spec.actionRef.uid === spec.actionRef.uid &&
+      each.spec.approver === spec.approver,
+  );
+
 /** The arguments of the plugin that decide exactly this request. */
 export const decisionArguments = (
   { kind, name, namespace, id }: Pick<ApprovalRequest, 'kind' | 'name' | 'namespace' | 'id'>,

@@ -111,7 +111,7 @@ const requested = async (
   chmodSync(join(bin, 'helm'), 0o755);
 
   const approvals = async (): Promise<Json[]> =>
-    (await get(`${OURS}/${namespace}/healingapprovals`)).items;
+    (await get(`${OURS}/${namespace}/healingapprovals`)).items ?? [];
   const admit = async (): Promise<void> => {
     const [approval] = await approvals();
     const action = await get(`${OURS}/${namespace}/healingactions/undo`);
@@ -120,12 +120,16 @@ const requested = async (
     await cluster.request('PUT', `${OURS}/${namespace}/healingactions/undo`, { ...action, status });
   };
   return {
-    run: async (flags: readonly string[], confirm?: () => Promise<boolean>) => {
+    run: async (
+      flags: readonly string[],
+      confirm?: () => Promise<boolean>,
+      operate?: () => void,
+    ) => {
       let printed = '';
       const print = (text: string) => {
         printed += text;
       };
-      const operator = setInterval(admit, 300);
+      const operator = setInterval(operate ?? admit, 300);
       const code = await runCommandLine({
         argv: [
           'approve',
@@ -221,6 +225,15 @@ it('does not run helm if the manifest changes while the preview is shown', async
   const { run, forged, state } = await requested('early');
   const secret = await forged((manifest) => manifest.replace('only-1', 'other'));
   const { code } = await run([], async () => Boolean(await kubectl('replace -f -', secret)));
+  expect([code, await state()]).toEqual([1, { ...UNTOUCHED, outcomes: ['Approved', 'NotRun'] }]);
+}, 120_000);
+
+it('withdraws the approval and cleans up after Ctrl+C', async () => {
+  const { run, state } = await requested('interrupted');
+  const others = process.listeners('SIGINT');
+  const interrupt = () =>
+    process.listeners('SIGINT').find((each) => !others.includes(each))?.('SIGINT');
+  const { code } = await run(['--yes'], undefined, interrupt);
   expect([code, await state()]).toEqual([1, { ...UNTOUCHED, outcomes: ['Approved', 'NotRun'] }]);
 }, 120_000);
 

@@ -4,6 +4,7 @@ import type { HealingApproval } from '../../../api/healing-approval.ts';
 import {
   type ApprovalRequest,
   isHelmReport,
+  isSpent,
   mismatchOf,
 } from '../../../kubernetes/objects/approval-request.ts';
 import type { Admission } from './admission-policy.ts';
@@ -38,12 +39,6 @@ export const decisionOf = (
     const problem = `no approval counts: ${admission.problem}; ${INSTALL}`;
     return { kind: 'nothing', problem, canBeApproved: false };
   }
-  // Nobody would run `helm` for an approval on which its plugin has already reported.
-  const isSpent = ({ metadata, spec }: HealingApproval): boolean =>
-    spec.helm !== undefined &&
-    approvals.some(
-      (each) => each.spec.helm?.approval === metadata.name && each.spec.approver === spec.approver,
-    );
   // Before the deadline is recorded, nothing has been asked.
   const timely = approvals.filter(
     (each) =>
@@ -51,7 +46,7 @@ export const decisionOf = (
       request.deadline !== '' &&
       each.status?.result !== 'Ignored' &&
       !isHelmReport(each) &&
-      !isSpent(each) &&
+      !isSpent(each, approvals) &&
       mismatchOf(each, request) === null,
   );
   const proven = timely.filter(

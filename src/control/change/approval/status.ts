@@ -9,6 +9,7 @@ import type { ControllerPorts } from '../../../kubernetes/cache/ports.ts';
 import { writeStatus } from '../../../kubernetes/client/write-status.ts';
 import {
   isHelmReport,
+  isSpent,
   mismatchOf,
   pluginCommand,
   type RequestKind,
@@ -71,6 +72,8 @@ const confirmedResult = async (
   if (target === undefined)
     return ignored(`there is no HealingAction, ReplicaHold or QuorumGroup ${name} with uid ${uid}`);
   const result = resultOf(approval, target);
+  if (result === null && isSpent(approval, ports.state.approvals()))
+    return ignored('the plugin has withdrawn it, because it was not admitted in time');
   if (result?.result !== 'Ignored' || target.kind === 'healingaction') return result;
   const { kind, record } = target;
   const read = await readObject(ports, {
