@@ -11,10 +11,10 @@ import type { IncidentDetail } from '../model/incident.ts';
 import { msOf } from './parts.ts';
 
 const changeLine = (change: IncidentChange): string => {
-  const { type, name, workload, effectiveTime } = change;
-  if (type === 'Secret')
+  const { type, name, workload, operation, effectiveTime } = change;
+  if (type === 'Secret' && operation === undefined)
     return `Check Secret ${name}, which ${workload} uses: Homeostat does not read Secrets`;
-  const isUnread = type === 'ConfigMap' && effectiveTime === undefined;
+  const isUnread = (type === 'ConfigMap' || type === 'Secret') && effectiveTime === undefined;
   return `${changeClause(change)}${isUnread ? ', which no container had read yet' : ''}`;
 };
 

@@ -7,15 +7,20 @@ import {
   storeRevision,
   writeSecret,
 } from '../../model/kube-state-metrics.ts';
-import type { Json } from '../../soak/cluster/objects.ts';
+import { DEPLOYMENTS, type Json } from '../../soak/cluster/objects.ts';
 import { helmApply } from '../../soak/world/chart.ts';
 import { deployment } from './chart-stage.ts';
 import { BAD, GOOD, RevertStage, WEB } from './revert-stage.ts';
 
 const LOGIN = { ...WEB, name: 'login' };
 
-const upgrade = (stage: RevertStage, password: string, checksum: string): RevertStage => {
-  const api = deployment('api', '1', []);
+const upgrade = (
+  stage: RevertStage,
+  password: string,
+  checksum: string,
+  tag = '1',
+): RevertStage => {
+  const api = deployment('api', tag, []);
   api.spec.template.metadata.annotations = { 'checksum/secret': checksum };
   api.spec.template.spec.containers[0].envFrom = [{ secretRef: { name: LOGIN.name } }];
   storeRevision(stage.server, { ...WEB, name: 'shop' });
@@ -58,4 +63,19 @@ it('is named with its numbers if the pods read it only at a later restart', asyn
 it('causes nothing if the new value works', async () => {
   const stage = await upgrade(await installed(), 'rotated', 'b').run(300);
   expect([stage.incident, stage.records]).toEqual([undefined, []]);
+});
+
+it('does not keep a bad image from being rolled back alone, if the Secret may only be relabeled', async () => {
+  const stage = upgrade(await installed(), GOOD, 'a', 'missing');
+  // The API server would give the Secret a new version for its labels.
+  stage.server.update(SECRETS, LOGIN, ({ metadata }: Json) => {
+    metadata.labels = { 'helm.sh/chart': 'shop-2' };
+  });
+  stage.server.update(DEPLOYMENTS, { ...WEB, name: 'api' }, ({ metadata }: Json) => {
+    metadata.labels['helm.sh/chart'] = 'shop-2';
+    metadata.annotations['example.com/commit'] = 'b';
+  });
+  await stage.run(600, () => stage.action?.finishedAt);
+  expect(stage.incident.deploy.objects).toContainEqual(expect.objectContaining({ kind: 'Secret' }));
+  expect(stage.cluster.templateOf('api').spec.containers[0].image).toBe('api:1');
 });

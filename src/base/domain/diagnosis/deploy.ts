@@ -94,7 +94,8 @@ export const isDeployedAfter = (changes: readonly ObservedChange[], endMs: UnixM
   changes.some(
     (change) =>
       (change.earliestMs ?? change.atMs) > endMs + DEPLOY_MS.usual &&
-      (['Template', 'ConfigMap', 'Service'].includes(change.kind) || isRemoval(change)) &&
+      (['Template', 'ConfigMap', 'Service', 'Route', 'Release'].includes(change.kind) ||
+        isRemoval(change)) &&
       isEdit(change) &&
       !isHomeostatChange(change) &&
       !isRestartOnly(change),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Finds the Secrets that a user should check after a refused login or a restart. Homeostat reads no Secrets, so their
+ * Finds the Secrets that a user should check after a refused login or a restart. Without kube-state-metrics their
  * changes are not observed, and they get no verdict.
  */
 
