@@ -18,7 +18,7 @@ import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
 import { actions as remedies } from '../control/healing/actions/index.ts';
 import { ValueStore } from '../control/healing/actions/revert/value-store.ts';
 import { withholdsIn } from '../control/healing/detect/investigate/withheld.ts';
-import { MigrationLogReader } from '../control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../control/healing/execute/executor.ts';
 import { createDatabases } from '../control/quorum/adapters/databases.ts';
 import { RequestedPermissions } from '../control/status/requested-permissions.ts';

@@ -12,7 +12,7 @@ import type { Analysis, Binding } from '../../src/base/domain/messages/analysis.
 import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
-import { MigrationLogReader } from '../../src/control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../src/control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { healingPolicySpecSchema } from '../../src/control/registered.ts';

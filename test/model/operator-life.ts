@@ -15,7 +15,7 @@ import { fencedPort } from '../../src/control/change/fence.ts';
 import { withArgoHub } from '../../src/control/gitops/argo-hub.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
-import { MigrationLogReader } from '../../src/control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../src/control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';

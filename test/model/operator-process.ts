@@ -2,7 +2,7 @@
 
 import type { ClusterPort, Leadership } from '../../src/base/domain/cluster/cluster.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
-import { MigrationLogReader } from '../../src/control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../src/control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type {
   ExecutionPorts,

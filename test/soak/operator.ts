@@ -12,7 +12,7 @@ import { noTracer } from '../../src/base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../src/control/change/budget-ledger.ts';
 import type { GitHosts } from '../../src/control/gitops/git-host.ts';
 import { actions as remedies } from '../../src/control/healing/actions/index.ts';
-import { MigrationLogReader } from '../../src/control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../src/control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type { HealingPorts } from '../../src/control/healing/ports.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';

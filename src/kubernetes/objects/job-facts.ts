@@ -159,3 +159,10 @@ export const jobOfPod = (raw: unknown): JobFacts | null => {
     isStopped: phase === 'Failed',
   };
 };
+
+/** Whether a container looks like a migration, and not like one that only waits for or checks a migration. */
+export const migrates = (container: unknown): boolean =>
+  !/wait|check/.test(textAt(container, 'name')) &&
+  isNamedMigration(
+    JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
+  );

@@ -18,7 +18,7 @@ import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import { actions as remedies } from '../../control/healing/actions/index.ts';
-import { MigrationLogReader } from '../../control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../control/healing/actions/undo/data/migration-logs.ts';
 import type { Action } from '../../control/healing/execute/action.ts';
 import { Executor } from '../../control/healing/execute/executor.ts';
 import type { Submission } from '../../control/healing/execute/executor-ports.ts';

@@ -8,7 +8,7 @@ import type { Log } from '../../base/instrumentation/log.ts';
 import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import { actions } from '../../control/healing/actions/index.ts';
-import { MigrationLogReader } from '../../control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../control/healing/execute/executor.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';
 import { Ingest } from '../../ingestion/otlp/ingest.ts';

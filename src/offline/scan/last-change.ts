@@ -2,7 +2,7 @@
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
 
 import { ignoredMigrations } from '../../control/healing/actions/rollback/part.ts';
-import { possibleMigration } from '../../control/healing/actions/undo/changed-data.ts';
+import { possibleMigration } from '../../control/healing/actions/undo/data/changed-data.ts';
 import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/diagnosis/change.ts';
 import type { FaultFacts } from '../../base/domain/diagnosis/changes/facts.ts';
@@ -23,7 +23,7 @@ import {
   reads,
   undoOf,
 } from '../../control/healing/diagnose/release/revisions.ts';
-import { withTimeToUpgrade } from '../../control/healing/execute/shared/deploy/data-upgrade.ts';
+import { withTimeToUpgrade } from '../../control/healing/actions/undo/data/data-upgrade.ts';
 import { startingWithData } from '../../control/safety/pod-data.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';

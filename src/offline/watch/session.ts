@@ -8,7 +8,7 @@ import { noTracer } from '../../base/instrumentation/trace.ts';
 import { BudgetLedger } from '../../control/change/budget-ledger.ts';
 import { LongLists } from '../../control/gather/long-lists.ts';
 import { actions as remedies } from '../../control/healing/actions/index.ts';
-import { MigrationLogReader } from '../../control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../control/healing/execute/executor.ts';
 import type { ExecutionPorts } from '../../control/healing/execute/executor-ports.ts';
 import { createDatabases } from '../../control/quorum/adapters/databases.ts';

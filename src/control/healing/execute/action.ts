@@ -64,7 +64,7 @@ import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { TrustFacts } from '../../safety/signal-trust.ts';
 import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
 import type { OomKill } from '../diagnose/limits/oom-kills.ts';
-import type { MigrationLogs } from '../diagnose/release/migration-logs.ts';
+import type { MigrationLogs } from '../actions/undo/data/migration-logs.ts';
 import type { DeployFacts } from '../diagnose/release/undo.ts';
 import type { Remedy } from '../plan/remedy.ts';
 import type { TrialRemedy } from './trial/remedy.ts';

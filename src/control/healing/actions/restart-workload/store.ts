@@ -12,7 +12,7 @@ import type { Place } from '../../../gather/reads.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataAtRisk, holdsNoData } from '../../execute/shared/data-at-risk.ts';
 import { jobReads } from '../../execute/shared/data-jobs.ts';
-import { migrates } from '../../execute/shared/deploy/migration.ts';
+import { migrates } from '../../../../kubernetes/objects/job-facts.ts';
 
 /**
  * A mount path at which a database keeps its data. It either ends in `/data`, `/db` or `/pgdata`, or is the directory

@@ -24,7 +24,7 @@ import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isKedasOwn } from '../../../../kubernetes/objects/replica-owner.ts';
 import { nameList } from '../../../safety/object-names.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { isCreatedAgain, isFixed } from './adapters.ts';
 import { checksumAt } from './fields.ts';
 import { changesWorkload, IN_A_ROW_MS, needsUndo, type Scope } from './scope.ts';

@@ -18,7 +18,7 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { podWaitOf, startObstacle } from '../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';

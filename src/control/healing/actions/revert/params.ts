@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
-import { afterHook } from '../../execute/shared/deploy/hooks.ts';
+import { afterHook } from '../undo/data/hooks.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
 
 /** Longer than the kubelet takes to update a mounted ConfigMap, and a detector to notice the result. */

@@ -25,7 +25,7 @@ import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { writeOf } from '../../diagnose/release/undo.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
 import { waitStep } from '../../execute/shared/data-safety.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { autoscalerOf, isHeld } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { hasValues, isDeleted, type ObjectEdit } from './edits.ts';

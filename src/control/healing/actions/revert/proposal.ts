@@ -30,7 +30,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { Peers } from '../../detect/investigate/peers.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { failingIn, obstacleForHelm, obstacleIn, refusalForDependents } from '../undo/obstacles.ts';
 import {
   changesAddress,

@@ -15,7 +15,7 @@ import type { Task } from '../../../../base/domain/runtime/tasks.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
 import type { ScopedChange } from '../../../../kubernetes/objects/changes/snapshot.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import type { HealingPorts } from '../../ports.ts';
 import { type HealthyVersions, type KnownVersions, revertStepOf } from './healthy-versions.ts';
 import { historyShare, MAX_JSON_BYTES, packed, type Stored } from './secret-shares.ts';

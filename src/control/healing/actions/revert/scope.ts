@@ -39,7 +39,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
 import { isFixed } from './adapters.ts';
 

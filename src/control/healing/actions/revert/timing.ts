@@ -24,7 +24,7 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { startsBadlyWithoutClaim } from '../../../safety/pod-data.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { actsOnGuess } from '../undo/steps.ts';
 import { MIN_CRASHES } from './pods.ts';

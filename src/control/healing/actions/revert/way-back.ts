@@ -4,7 +4,7 @@
  * that it has to. The "owner" is the tool that made the deploy, such as Helm.
  */
 
-import { changedInKey, type Setting } from '../../execute/shared/deploy/settings.ts';
+import { changedInKey, type Setting } from '../undo/settings/settings.ts';
 import type { Part, Writer } from '../undo/writer.ts';
 import { suspendable } from './git.ts';
 import type { ManualStep } from '../../../../api/replication.ts';

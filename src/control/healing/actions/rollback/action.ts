@@ -10,8 +10,8 @@
 
 import { risksOf } from '../undo/risks.ts';
 import { migrationLogsSince, partOf } from './part.ts';
-import { unreadLogWarning } from '../../execute/shared/deploy/migration.ts';
-import { exchangedConfigMaps } from '../../execute/shared/deploy/settings.ts';
+import { unreadLogWarning } from '../undo/data/migration.ts';
+import { exchangedConfigMaps } from '../undo/settings/settings.ts';
 import {
   because,
   type Clause,
@@ -35,7 +35,7 @@ import { surroundingReads } from '../../diagnose/release/surroundings.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { stuckPods } from '../../diagnose/restart/pods.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
-import { dependencies } from '../../execute/shared/deploy/dependencies.ts';
+import { dependencies } from '../undo/dependencies.ts';
 import {
   handBack,
   handBackRequest,

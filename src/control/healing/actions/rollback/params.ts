@@ -4,7 +4,7 @@
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { timingParams } from '../../diagnose/release/timing.ts';
-import { afterHook } from '../../execute/shared/deploy/hooks.ts';
+import { afterHook } from '../undo/data/hooks.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
 

@@ -12,7 +12,7 @@ import {
 } from '../../diagnose/release/revisions.ts';
 import { hasNotRun, verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { onlyOfPrevious } from '../../execute/shared/deploy/dependencies.ts';
+import { onlyOfPrevious } from '../undo/dependencies.ts';
 import type { Part } from '../undo/writer.ts';
 import type { RollbackParams } from './params.ts';
 import { writtenPlan } from './partial.ts';

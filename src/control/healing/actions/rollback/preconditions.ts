@@ -9,7 +9,7 @@
 
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { servesSteadily } from '../../../safety/failing-pods.ts';
-import { hasUpgrade, provenMigration } from '../undo/changed-data.ts';
+import { hasUpgrade, provenMigration } from '../undo/data/changed-data.ts';
 import { aboutWorkload, checksOf, stoppedBy } from '../undo/checks.ts';
 import type { Writer } from '../undo/writer.ts';
 import { partOf } from './part.ts';
@@ -43,8 +43,8 @@ import { heldVolume, onlyOnNewNodes } from '../../diagnose/release/surroundings.
 import { whyMistimed } from '../../diagnose/release/timing.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
+import { missingDependencies } from '../undo/dependencies.ts';
+import { refusedLogin } from '../undo/refused-login.ts';
 import { holderBlocked } from './argo.ts';
 import { maskedPatch } from './masked-patch.ts';
 import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';

@@ -18,7 +18,7 @@ import {
 import { NO_GRACE } from '../../diagnose/release/timing.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts } from '../../execute/action.ts';
-import { migrationOf } from '../../execute/shared/deploy/migration.ts';
+import { migrationOf } from '../undo/data/migration.ts';
 
 type Facts = ActionFacts & VerdictFacts;
 

@@ -11,12 +11,12 @@ import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import { lostLimit, outgrownLimit } from '../../diagnose/release/lost-limit.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
-import { withTimeToUpgrade } from '../../execute/shared/deploy/data-upgrade.ts';
-import { missingDependencies } from '../../execute/shared/deploy/dependencies.ts';
-import { notOverwritten } from '../../execute/shared/deploy/overwritten.ts';
-import { refusedLogin } from '../../execute/shared/deploy/refused-login.ts';
+import { withTimeToUpgrade } from './data/data-upgrade.ts';
+import { missingDependencies } from './dependencies.ts';
+import { notOverwritten } from './overwritten.ts';
+import { refusedLogin } from './refused-login.ts';
 import { baselineMissing, suspensionChanged } from '../../execute/shared/suspend.ts';
-import { awaitedJob, provenMigration } from './changed-data.ts';
+import { awaitedJob, provenMigration } from './data/changed-data.ts';
 import { type OwnChecks, onEveryWorkload, type Part, type Writer } from './writer.ts';
 
 /** Makes a sentence of a clause that follows the name of the workload. */

@@ -18,8 +18,8 @@ import {
   isCreatedBy,
   sharedEdits,
 } from '../../diagnose/changes/dependents.ts';
-import { isMaintenanceSwitch } from '../../execute/shared/deploy/maintenance.ts';
-import { ROUNDING_MS } from '../../execute/shared/deploy/timestamps.ts';
+import { isMaintenanceSwitch } from './settings/maintenance.ts';
+import { ROUNDING_MS } from './timestamps.ts';
 import { nameOf } from '../revert/changed-objects.ts';
 import { changesWorkload, hasNewImage, isTarget, needsUndo, type Scope } from '../revert/scope.ts';
 

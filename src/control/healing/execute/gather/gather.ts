@@ -25,11 +25,11 @@ import { basisOfPlan } from './basis.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherClues } from './clues.ts';
 import { readAll } from './common-reads.ts';
-import { deployFacts } from './deploy.ts';
+import { deployFacts } from '../../actions/undo/reads/deploy.ts';
 import { faultyPodOf } from './faulty-pod.ts';
-import { withJobRuns, withServingState } from './hooks.ts';
+import { withJobRuns, withServingState } from '../../actions/undo/reads/hooks.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
-import { readRevertFacts, withOtherWorkloads } from './revert.ts';
+import { readRevertFacts, withOtherWorkloads } from '../../actions/undo/reads/revert.ts';
 
 /** The facts for the guards, and the namespace's HealingActions in full (`facts` has only their summaries). */
 export interface GatheredPlan {

@@ -3,7 +3,7 @@
 import { expect, it } from 'vitest';
 import type { LogRequest } from '../../../../../src/base/domain/diagnosis/clue.ts';
 import { showsMigration } from '../../../../../src/base/domain/telemetry/logs/migrations.ts';
-import { MigrationLogReader } from '../../../../../src/control/healing/diagnose/release/migration-logs.ts';
+import { MigrationLogReader } from '../../../../../src/control/healing/actions/undo/data/migration-logs.ts';
 import { VirtualClock } from '../../../../../src/offline/simulate/virtual-clock.ts';
 import type { Json } from '../../../../soak/cluster/objects.ts';
 import { actFacts, MINUTE, NOW } from '../../safety/valid-input.ts';

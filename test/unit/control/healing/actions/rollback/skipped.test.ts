@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { partOf } from '../../../../../../src/control/healing/actions/rollback/part.ts';
-import { provenMigration } from '../../../../../../src/control/healing/actions/undo/changed-data.ts';
+import { provenMigration } from '../../../../../../src/control/healing/actions/undo/data/changed-data.ts';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';

@@ -10,7 +10,7 @@ import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/cluster/workloa
 import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Templates, Undo } from '../../../diagnose/release/undo.ts';
-import { ROUNDING_MS } from './timestamps.ts';
+import { ROUNDING_MS } from '../timestamps.ts';
 
 /** A program that exits sooner than this has most likely refused to start, and converted nothing. */
 const MIN_UPGRADE_MS = 10_000;

@@ -12,7 +12,7 @@ import {
   referenceKey,
 } from '../../../../../kubernetes/objects/template-references.ts';
 import type { Templates } from '../../../diagnose/release/undo.ts';
-import { onlyOfPrevious } from './dependencies.ts';
+import { onlyOfPrevious } from '../dependencies.ts';
 
 /** One variable, flag, field or line of a file. */
 export interface Setting {

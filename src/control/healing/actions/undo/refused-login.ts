@@ -4,13 +4,13 @@
  * previous image would start with the same password.
  */
 
-import { checksumOf } from '../../../../../base/domain/diagnosis/deploy.ts';
-import { configurationOf, usesOf } from '../../../../../kubernetes/objects/configuration.ts';
-import { at, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import { nameList } from '../../../../safety/object-names.ts';
-import { difference } from '../../../diagnose/release/difference.ts';
-import type { Undo } from '../../../diagnose/release/undo.ts';
-import type { ActionFacts } from '../../action.ts';
+import { checksumOf } from '../../../../base/domain/diagnosis/deploy.ts';
+import { configurationOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
+import { at, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { nameList } from '../../../safety/object-names.ts';
+import { difference } from '../../diagnose/release/difference.ts';
+import type { Undo } from '../../diagnose/release/undo.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 
 /**
  * The image, resources and probes of a container or an init container, as in `/containers/0/image`. They say neither

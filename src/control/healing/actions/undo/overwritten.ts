@@ -4,9 +4,9 @@
  * new deploy, and even then an approver is warned.
  */
 
-import { isUndo } from '../../../../../base/domain/actions/action-traits.ts';
-import { isDeployedAfter } from '../../../../../base/domain/diagnosis/deploy.ts';
-import type { ActionFacts, Precondition } from '../../action.ts';
+import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
+import { isDeployedAfter } from '../../../../base/domain/diagnosis/deploy.ts';
+import type { ActionFacts, Precondition } from '../../execute/action.ts';
 
 /** Returns the last undo that has changed the workload, apart from this one, if it was overwritten. */
 const overwrittenUndo = ({ history, record }: ActionFacts) => {

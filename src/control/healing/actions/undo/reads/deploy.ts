@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 /** For a rollback or a revert: collects from the change log what else may belong to the deploy that it undoes. */
 
-import type { HealingAction } from '../../../../api/healing-action.ts';
-import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
-import type { Fact } from '../../../../base/domain/actions/fact.ts';
-import type { Plan } from '../../../../base/domain/actions/healing.ts';
-import { isRestartOnly, type ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
-import { changesSamePart } from '../../../../base/domain/diagnosis/deploy.ts';
-import { likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
-import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
-import { suspectRows } from '../../diagnose/assessment/assessment.ts';
-import { raisesOn } from '../../diagnose/release/lost-limit.ts';
-import type { DeployFacts } from '../../diagnose/release/undo.ts';
-import type { ExecutionPorts } from '../executor-ports.ts';
+import type { HealingAction } from '../../../../../api/healing-action.ts';
+import { isUndo } from '../../../../../base/domain/actions/action-traits.ts';
+import type { Fact } from '../../../../../base/domain/actions/fact.ts';
+import type { Plan } from '../../../../../base/domain/actions/healing.ts';
+import { isRestartOnly, type ObservedChange } from '../../../../../base/domain/diagnosis/change.ts';
+import { changesSamePart } from '../../../../../base/domain/diagnosis/deploy.ts';
+import { likenessOf } from '../../../../../base/domain/diagnosis/twins.ts';
+import { beganAtMs } from '../../../../../base/domain/evidence/evidence.ts';
+import { suspectRows } from '../../../diagnose/assessment/assessment.ts';
+import { raisesOn } from '../../../diagnose/release/lost-limit.ts';
+import type { DeployFacts } from '../../../diagnose/release/undo.ts';
+import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
 
 /**
  * Names the workloads and CronJobs whose last change of the pod template, apart from restarts, has a variable or an

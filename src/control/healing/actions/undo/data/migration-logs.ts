@@ -7,19 +7,19 @@
  * read, may leave this file.
  */
 
-import type { PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
-import type { LogRequest } from '../../../../base/domain/diagnosis/clue.ts';
-import type { SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
-import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
-import type { Clock, UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import { ReadCache } from '../../../../base/domain/runtime/read-cache.ts';
+import type { PodFacts, WorkloadFacts } from '../../../../../base/domain/actions/healing.ts';
+import type { LogRequest } from '../../../../../base/domain/diagnosis/clue.ts';
+import type { SeenJob } from '../../../../../base/domain/diagnosis/migration.ts';
+import { FairMap } from '../../../../../base/domain/runtime/bounded-cache.ts';
+import type { Clock, UnixMs } from '../../../../../base/domain/runtime/clock.ts';
+import { ReadCache } from '../../../../../base/domain/runtime/read-cache.ts';
 import {
   type MigrationResult,
   migrationResult,
   showsBadStatements,
   showsMigration,
-} from '../../../../base/domain/telemetry/logs/migrations.ts';
-import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+} from '../../../../../base/domain/telemetry/logs/migrations.ts';
+import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 
 /** The first pod to start usually migrates, but any of the pods that start together may get the lock. */
 const MAX_PODS = 8;

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /** For a rollback or a revert: reads what the Jobs of the deploy have done, and which pods still serve. */
 
-import { DEFAULT_MIN_HEALTHY } from '../../../../api/safety.ts';
-import { type Fact, known } from '../../../../base/domain/actions/fact.ts';
-import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
-import { isRecentAt, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
-import { isTotal } from '../../../../base/domain/evidence/outage.ts';
-import { controllerOf, observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { isStuck } from '../../../../kubernetes/objects/pod-trouble.ts';
-import { countAt, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { bothFacts, mapFact, readList } from '../../../gather/reads.ts';
-import { servesBadly, servesSteadily } from '../../../safety/failing-pods.ts';
-import type { ActionFacts, JobRun } from '../action.ts';
-import type { ExecutionPorts } from '../executor-ports.ts';
-import { ROUNDING_MS } from '../shared/deploy/timestamps.ts';
+import { DEFAULT_MIN_HEALTHY } from '../../../../../api/safety.ts';
+import { type Fact, known } from '../../../../../base/domain/actions/fact.ts';
+import { JOBS } from '../../../../../base/domain/cluster/workloads/batch.ts';
+import { isRecentAt, type SeenJob } from '../../../../../base/domain/diagnosis/migration.ts';
+import { isTotal } from '../../../../../base/domain/evidence/outage.ts';
+import { controllerOf, observedPod } from '../../../../../kubernetes/objects/pod-facts.ts';
+import { isStuck } from '../../../../../kubernetes/objects/pod-trouble.ts';
+import { countAt, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { bothFacts, mapFact, readList } from '../../../../gather/reads.ts';
+import { servesBadly, servesSteadily } from '../../../../safety/failing-pods.ts';
+import type { ActionFacts, JobRun } from '../../../execute/action.ts';
+import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
+import { ROUNDING_MS } from '../timestamps.ts';
 
 /** The logs of further Jobs are not read, so it stays unknown what they did. */
 const MAX_JOBS = 8;

@@ -4,15 +4,15 @@
  * release, and the restored pods could then not start.
  */
 
-import { at } from '../../../../../kubernetes/objects/raw-json.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import {
   type Reference,
   referenceKey,
   referencesOf,
-} from '../../../../../kubernetes/objects/template-references.ts';
-import type { Place } from '../../../../gather/reads.ts';
-import type { Templates } from '../../../diagnose/release/undo.ts';
-import type { ActionFacts } from '../../action.ts';
+} from '../../../../kubernetes/objects/template-references.ts';
+import type { Place } from '../../../gather/reads.ts';
+import type { Templates } from '../../diagnose/release/undo.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 
 /** The kinds that the operator may be permitted to read. Secrets are not among them, whatever RBAC says. */
 const RESOURCES: Readonly<Record<string, string>> = {

@@ -4,23 +4,12 @@
  * that data, so `rollback` and `revert` then refuse or ask.
  */
 
-import {
-  isNamedMigration,
-  migrationsAmong,
-  type SeenJob,
-} from '../../../../../base/domain/diagnosis/migration.ts';
-import { releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
+import { migrationsAmong, type SeenJob } from '../../../../../base/domain/diagnosis/migration.ts';
+import { migrates, releaseTraits } from '../../../../../kubernetes/objects/job-facts.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
-import type { ActionFacts } from '../../action.ts';
-import { ROUNDING_MS } from './timestamps.ts';
-
-/** Whether a container looks like a migration, and not like one that only waits for or checks a migration. */
-export const migrates = (container: unknown): boolean =>
-  !/wait|check/.test(textAt(container, 'name')) &&
-  isNamedMigration(
-    JSON.stringify(['name', 'image', 'command', 'args'].map((each) => at(container, each))),
-  );
+import type { ActionFacts } from '../../../execute/action.ts';
+import { ROUNDING_MS } from '../timestamps.ts';
 
 const imagesOf = ({ raw, from, to }: Undo) => {
   const { images, releases } = releaseTraits(raw, from);

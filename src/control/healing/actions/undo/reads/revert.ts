@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads what a revert needs besides the common facts: its values, its objects as they are now, and its Incident. */
 
-import { type Fact, known, unknown } from '../../../../base/domain/actions/fact.ts';
-import type { ChangedObject, RevertProposal } from '../../../../base/domain/actions/revert.ts';
-import { snapshotOf } from '../../../../kubernetes/objects/changes/snapshot.ts';
-import { at, listAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
-import { bothFacts, mapFact, type ReadPorts, readList, readObject } from '../../../gather/reads.ts';
-import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
-import { autoscalerOf, isHeld, placeOf } from '../../actions/revert/adapters.ts';
+import { type Fact, known, unknown } from '../../../../../base/domain/actions/fact.ts';
+import type { ChangedObject, RevertProposal } from '../../../../../base/domain/actions/revert.ts';
+import { snapshotOf } from '../../../../../kubernetes/objects/changes/snapshot.ts';
+import { at, listAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { SCALERS } from '../../../../../kubernetes/objects/replica-owner.ts';
+import {
+  bothFacts,
+  mapFact,
+  type ReadPorts,
+  readList,
+  readObject,
+} from '../../../../gather/reads.ts';
+import type { GatheredFacts } from '../../../../safety/gathered-facts.ts';
+import { autoscalerOf, isHeld, placeOf } from '../../revert/adapters.ts';
 import {
   editOf,
   isDeleted,
@@ -16,14 +22,14 @@ import {
   type Reversal,
   type RevertFacts,
   type Side,
-} from '../../actions/revert/edits.ts';
-import { INCIDENTS, movedProblems, problemsIn } from '../../actions/revert/outcome.ts';
-import { takenBack } from '../../actions/revert/take-back.ts';
-import { type StoreOptions, ValueStore } from '../../actions/revert/value-store.ts';
-import { dependentsOf, isShared } from '../../diagnose/changes/dependents.ts';
-import type { ActionFacts } from '../action.ts';
-import type { ExecutionPorts } from '../executor-ports.ts';
-import type { GatherRequest } from './action-facts.ts';
+} from '../../revert/edits.ts';
+import { INCIDENTS, movedProblems, problemsIn } from '../../revert/outcome.ts';
+import { takenBack } from '../../revert/take-back.ts';
+import { type StoreOptions, ValueStore } from '../../revert/value-store.ts';
+import { dependentsOf, isShared } from '../../../diagnose/changes/dependents.ts';
+import type { ActionFacts } from '../../../execute/action.ts';
+import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
+import type { GatherRequest } from '../../../execute/gather/action-facts.ts';
 
 /** Returns whether the live object is as the change log last saw it. An edit that the log has not seen may be a fix. */
 const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean => {

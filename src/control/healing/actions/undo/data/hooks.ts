@@ -17,7 +17,7 @@ import { PROGRESS_DEADLINE_MS } from '../../../../../base/domain/cluster/workloa
 import { isNamedMigration, type SeenJob } from '../../../../../base/domain/diagnosis/migration.ts';
 import { humanDuration } from '../../../../../base/domain/text/duration.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
-import type { ActionFacts } from '../../action.ts';
+import type { ActionFacts } from '../../../execute/action.ts';
 import { jobsOfDeploy } from './migration.ts';
 
 export const afterHook = z
