@@ -13,6 +13,7 @@ import {
   isRemoval,
   isRestartOnly,
   type ObservedChange,
+  type WorkloadChange,
 } from '../change.ts';
 import { DEPLOY_MS, isSameDeploy } from '../deploy.ts';
 import { migrationAmong, type SeenJob } from '../migration.ts';
@@ -27,14 +28,7 @@ import {
 } from './call-fit.ts';
 import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { touches } from './outage-fit.ts';
-import {
-  AFTER_MS,
-  BEFORE_MS,
-  beganWithPods,
-  isAfterOnset,
-  isLoadedJustBefore,
-  POD_CLOCK_MS,
-} from './timing.ts';
+import { AFTER_MS, BEFORE_MS, beganWithPods, isLoadedJustBefore, POD_CLOCK_MS } from './timing.ts';
 
 const isOwnTemplate = ({ change, role }: Candidate): boolean =>
   role === 'cause' && change.kind === 'Template';
@@ -86,25 +80,15 @@ const isRestartAttempt = (
 };
 
 /**
- * A pipeline may restart what it has just deployed, before telemetry shows the fault. A restart right after the release
- * is therefore part of it, provided that the fault followed soon too.
+ * The change is the cause's only new template in the half hour before the fault. If there were an earlier one, this
+ * change might be its fix.
  */
-const isPipelineRestart = (restart: ObservedChange, { change, fault }: ChangeCheckInput): boolean =>
-  isRestartOnly(restart) &&
-  restart.atMs > change.atMs &&
-  restart.atMs - change.atMs < AFTER_MS.reported &&
-  fault.onsetMs - change.atMs <= AFTER_MS.counted;
-
-/** The change is the cause's only recent release. If there were an earlier release, this change might be its fix. */
 export const isOnlyRelease = (input: ChangeCheckInput): boolean =>
   isOwnTemplate(input) &&
   input.change.operation === 'Updated' &&
   templatesWithin(BEFORE_MS.listed, input).every(
     (template) =>
-      template === input.change ||
-      isAfterOnset(template, input.fault) ||
-      isRestartAttempt(template, input) ||
-      isPipelineRestart(template, input),
+      template === input.change || template.atMs > input.fault.onsetMs - AFTER_MS.clocks,
   );
 
 /** The new template only restarted all pods with an edited setting. A rollback would restart them with that edit again. */
@@ -269,11 +253,15 @@ export const failsSinceMigration = (input: ChangeCheckInput): boolean => {
 export const isReleaseBeforeOutage = (input: ChangeCheckInput): boolean =>
   isOwnTemplate(input) && isRelease(input) && input.fault.outage !== undefined;
 
+/** The change may alter where or how a program connects. */
+export const mayRedirect = (change: WorkloadChange): boolean =>
+  isSetting(change) || touches(change, /\.env|args|command|dns|host|ports|template.*labels/);
+
 /** A caller with a wrong address or password makes its callee look broken. */
 export const mayMisdial = ({ change, role, fault }: ChangeCheckInput): boolean =>
   role === 'caller' &&
   (failsToConnect(fault) || hasError(fault, 'LoginRefused')) &&
-  (isSetting(change) || touches(change, /\.env|args|command|dns|host|template.*labels/));
+  mayRedirect(change);
 
 /** Clears a client's changed setting, because the state of its server explains the errors. */
 export const isExplainedByServer = ({ change, role, pods, fault }: ChangeCheckInput): boolean => {

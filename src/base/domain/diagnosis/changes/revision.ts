@@ -23,8 +23,8 @@ import {
   reroutes,
 } from './call-fit.ts';
 import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
-import { addedReplicas, touches } from './outage-fit.ts';
-import { isInverse, isSetting, mayMisdial } from './program-fit.ts';
+import { addedReplicas } from './outage-fit.ts';
+import { isInverse, isSetting, mayMisdial, mayRedirect } from './program-fit.ts';
 import { AFTER_MS, BEFORE_MS, beganWithPods, isAfterOnset } from './timing.ts';
 
 /** Every deploy may write its version, commit or time into the labels and annotations of all its objects. */
@@ -155,21 +155,27 @@ const mayComeFromCaller = (input: ChangeCheckInput): boolean => {
 const mayLackPods = (fault: FaultFacts): boolean =>
   fault.outage === undefined && (!fault.isConfirmed || isKind(fault, 'Code', ...LOAD_FAULT_KINDS));
 
+/** Only one pod may have the new template or setting, or have had to connect again. Other changes reach all alike. */
+const mayShowInOnePod = ({ change, role }: Candidate): boolean =>
+  (role === 'cause' && (change.kind === 'Template' || isSetting(change))) || cutsCalls(change);
+
+/** Calls do not arrive, and the change may have altered their way or their address. */
+const mayLoseCalls = ({ change, fault }: ChangeCheckInput): boolean =>
+  (failsToConnect(fault) || hasError(fault, 'Unreachable')) &&
+  (cutsCalls(change) || mayRedirect(change));
+
 /** The diagnosis knows a reason for the fault that this change cannot have brought about. */
 const hasOtherCause = (input: ChangeCheckInput): boolean => {
   const { change, role, fault } = input;
   if (isKind(fault, 'Volume')) return true;
-  const isOwnProgram = role === 'cause' && (change.kind === 'Template' || isSetting(change));
-  // Any other change reaches all replicas alike, although only one of them may have to connect again.
-  if (fault.affectsOnePod && !isOwnProgram && !cutsCalls(change)) return true;
+  if (fault.affectsOnePod && !mayShowInOnePod(input)) return true;
   if (change.kind === 'Autoscaler' || (change.kind === 'Replicas' && !isRemoval(change)))
     return role !== 'cause' || !mayLackPods(fault);
   // Calls that a NetworkPolicy drops may just seem to wait.
   if (change.kind === 'NetworkPolicy' && isKind(fault, 'Database', 'PoolExhausted')) return false;
   if (role === 'caller' || role === 'affected') return !mayComeFromCaller(input);
   const isBlamedOnChange = role === 'cause' && isKind(fault, 'Rollout');
-  const losesCalls = failsToConnect(fault) || hasError(fault, 'Unreachable');
-  return !(isUnexplained(fault) || isBlamedOnChange || losesCalls);
+  return !(isUnexplained(fault) || isBlamedOnChange || mayLoseCalls(input));
 };
 
 export const isOfSuspectRevision = (input: ChangeCheckInput): boolean =>
@@ -189,5 +195,5 @@ export const rankOf = ({ change, role }: Candidate): number => {
   if (saysLittle(change)) return role === 'cause' ? 1 : 2;
   if (role === 'cause') return 0;
   const isDirect = cutsCalls(change) || change.kind === 'Flag' || isSetting(change);
-  return isDirect || (role === 'caller' && touches(change, /\.env|args/)) ? 0 : 2;
+  return isDirect || (role === 'caller' && mayRedirect(change)) ? 0 : 2;
 };

@@ -111,7 +111,7 @@ export const withUnlogged = (
 };
 
 /** These checks find a backend that is down, frozen or locked. */
-const BACKEND_FAULTS: readonly (CauseCheck | undefined)[] = [
+const BACKEND_FAULTS: readonly CauseCheck[] = [
   'BackendDown',
   'BackendNotReady',
   'Frozen',
@@ -128,7 +128,7 @@ export const withoutCoincidences = (
   { check, cause }: IncidentDiagnosis,
 ): WeighedLeads => {
   // A slow statement may be new in the revision.
-  const isInBackend = BACKEND_FAULTS.includes(check) && cause?.kind !== 'SlowQuery';
+  const isInBackend = BACKEND_FAULTS.some((each) => each === check) && cause?.kind !== 'SlowQuery';
   const isCoincidence = ({ check, change, workload }: WeighedChange): boolean => {
     if (check !== 'Revision') return false;
     if (cause?.kind === 'Volume') return true;

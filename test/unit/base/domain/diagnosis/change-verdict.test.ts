@@ -139,6 +139,12 @@ it.each<[string, Partial<FaultFacts>, readonly Candidate[], readonly string[]]>(
   ['no field that was changed minutes before', { onsetMs: 150_000 }, [annotation, helm], []],
   ['no revision when one replica of several fails', { affectsOnePod: true }, [annotation], []],
   ['no revision when a volume is full', { kind: 'Volume', isConfirmed: false }, [release], []],
+  [
+    'no new image when the network is at fault',
+    { kind: 'Network', detectors: ['ErrorRate'] },
+    [release],
+    [],
+  ],
   ['no revision when a database is at fault', { kind: 'Database' }, [annotation], []],
   ['a Secret that new pods have read', outage('Crashing'), [secret], ['login']],
   ['no Secret that no container has read', outage('Crashing'), [unreadSecret], []],

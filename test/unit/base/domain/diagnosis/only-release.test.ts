@@ -15,7 +15,7 @@ const edit = (atS: number, field: string) => ({
 });
 
 it.each([
-  [25, 60, true],
+  [260, 230, true],
   [200, 230, false],
 ])(
   'a release with a restart after %d s and a fault after %d s is the only one: %s',
