@@ -28,9 +28,7 @@ it('asks for one step at a time, and for the next once the undo is rejected', as
   expect(requests()).toEqual([['undo', 'AwaitingApproval']]);
   say(stage.server, stage.records[0], { decision: 'Reject' });
   await stage.run(30, () => requests().length > 1 && stage.action.phase);
-  expect(stage.incident.diagnosis.restart, JSON.stringify(stage.incident)).toMatchObject({
-    verdict: 'MayHelp',
-  });
+  expect(stage.incident.diagnosis.restart).toEqual({ verdict: 'MayHelp', check: 'Failing' });
   expect(requests()).toEqual([
     ['undo', 'Rejected'],
     ['try', 'AwaitingApproval'],

@@ -82,14 +82,16 @@ it.each([
   'does not blame the member that logs an error about a lost one, with %s',
   async (_, line, pod) => {
     const { stage, faults, shares, members, stopped } = await membersStage(actions, 3);
+    const isLost = () => stopped().length === 0;
     members[0]!.process!.failsProbesMs = 0;
-    faults['web'] = (each) => (each === members[2] ? line : undefined);
-    shares['web'] = () => 0.4;
+    faults['web'] = (each) => (each === members[2] && isLost() ? line : undefined);
+    shares['web'] = () => (isLost() ? 0.4 : 0);
     await stage.run(120);
     expect(stage.incident.diagnosis.cause.pod).toBe(pod);
     expect(stage.records.filter(({ spec }) => spec.target.name !== 'web-0')).toEqual([]);
     await (await stage.asked()).decide();
-    expect([stopped(), stage.records.length]).toEqual([['web-0'], 1]);
+    const phases = stage.records.map(({ status }) => status.phase);
+    expect([stopped(), phases]).toEqual([['web-0'], ['Succeeded']]);
   },
 );
 

@@ -11,7 +11,7 @@
 import { FAILS_ALL, FAILS_ALONE } from '../../../../base/domain/actions/trial.ts';
 import type { WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
-import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
+import { type FaultKind, isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import { isReportedByCallers } from '../../../../base/domain/evidence/evidence.ts';
 import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import { fitsLabels } from '../../detect/availability/services.ts';
@@ -149,7 +149,10 @@ const failingWorkload = (input: RestartFacts): readonly Place[] => {
   // be that of a callee.
   const isConfirmed = disturbance !== null && isSure(disturbance);
   if (!isConfirmed && (input.isShownAsVictim || kind === 'Slow')) return [];
-  return PROCESS_FAULT_KINDS.includes(kind) && !isLeftToRestartStep(input) ? [place] : [];
+  // A revision may be blamed by time alone, so the process is next once its undo has had its turn.
+  const mayBeProcess =
+    PROCESS_FAULT_KINDS.includes(kind) || (input.isPastUndo && isCausedByChange(kind));
+  return mayBeProcess && !isLeftToRestartStep(input) ? [place] : [];
 };
 
 /** The backends that a setting or an error names, the nearest first. Any other link counts only if it is the sole one. */
