@@ -357,6 +357,16 @@ const adviceOnOutside = ({ client, own }: Leads, subject: string): Advice => {
   return { subject, text, command: command && `kubectl ${command} -n ${client.namespace}` };
 };
 
+/** Two checks only guess at the reason, which the output of a probe may state. */
+export const adviceOnProbe = ({ check, leads }: Decision): Advice | undefined => {
+  if (check !== 'Maintenance' && check !== 'NotKnown') return undefined;
+  const { outage, subject } =
+    leads?.fault.symptoms
+      .filter((each) => subjectKey(each) === leads.client.uid)
+      .find((each) => hasQuote(each.outage?.advice.text ?? '')) ?? {};
+  return outage && { subject: subject?.workload?.name, ...outage.advice };
+};
+
 /** Returns `undefined` unless a log or a probe has decided the cause, or has shown that it is not known. */
 export const adviceOnLead = (decision: Decision): Advice | undefined => {
   const { check, fault, leads } = decision;
@@ -383,10 +393,6 @@ export const adviceOnLead = (decision: Decision): Advice | undefined => {
       command: logs(`pod/${pod}`),
     };
   }
-  // These two checks only guess at the reason, which the output of a probe may state.
-  const ofProbe = leads.fault.symptoms.find(({ outage }) => hasQuote(outage?.advice.text ?? ''));
-  if (ofProbe?.outage && (check === 'Maintenance' || check === 'NotKnown'))
-    return { subject: ofProbe.subject.workload?.name, ...ofProbe.outage.advice };
   if (restsOnLead(check)) return { subject: name, text: stepOnLead(decision), command };
   // No lead names a cause. There is still advice if a probe that used to pass now fails in every replica.
   if (check !== 'NotKnown' || !failsSoundProbe(leads)) return undefined;

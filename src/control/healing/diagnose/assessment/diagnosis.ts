@@ -31,7 +31,7 @@ import type { Weighing } from '../changes/weighing.ts';
 import { symptomsIn } from '../faults/cases.ts';
 import { outagesIn } from '../faults/outages.ts';
 import type { Decision, IncidentCase } from '../model.ts';
-import { type AdviceFacts, adviceFor, adviceOnLead } from './advice.ts';
+import { type AdviceFacts, adviceFor, adviceOnLead, adviceOnProbe } from './advice.ts';
 import { clause, evidenceFor, identityOf, uniqueBy } from './evidence.ts';
 import { worstImpact } from './impact.ts';
 
@@ -146,6 +146,7 @@ export const describeDecision = (
   const [cause, ...others] = suspects;
   const doubt = doubtAbout(disturbance);
   const advice =
+    adviceOnProbe(decision) ??
     adviceOnLead(decision) ??
     adviceOf(namespace, incidentCase, { suspects, isConfirmed: doubt === null }, context);
   return {
