@@ -49,6 +49,7 @@ it('restores the workloads that share a setting, and their replicas unless an HP
     { group: 'autoscaling', resource: 'horizontalpodautoscalers' },
     { metadata: WEB, spec },
   );
+  await stage.run(15);
   const harden = ({ settings, worker }: Json) => {
     settings.data.DB_PASSWORD = 'rotated';
     worker.spec.template.spec.securityContext = { runAsNonRoot: true };

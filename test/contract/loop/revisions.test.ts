@@ -31,6 +31,12 @@ const upgrade = (
 
 const installed = async (): Promise<RevertStage> => {
   const stage = await RevertStage.healthy({
+    policy: {
+      triggers: [
+        { name: 'release', rolloutRegression: {} },
+        { name: 'crashes', crashLoop: {} },
+      ],
+    },
     prepare: (each: RevertStage) => {
       each.surroundings = { scrapes: new ModelKubeStateMetrics(each.server).scrapeOn(each.clock) };
     },
@@ -75,7 +81,12 @@ it('does not keep a bad image from being rolled back alone, if the Secret may on
     metadata.labels['helm.sh/chart'] = 'shop-2';
     metadata.annotations['example.com/commit'] = 'b';
   });
-  await stage.run(600, () => stage.action?.finishedAt);
+  await stage.run(700, () => stage.action?.phase);
+  await stage.run(30);
+  expect(
+    stage.records.map(({ spec }) => spec.mode),
+    stage.incident?.message,
+  ).toEqual(['Auto']);
   expect(stage.incident.deploy.objects).toContainEqual(expect.objectContaining({ kind: 'Secret' }));
   expect(stage.cluster.templateOf('api').spec.containers[0].image).toBe('api:1');
 });
