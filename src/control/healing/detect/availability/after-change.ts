@@ -21,7 +21,7 @@ export const CHANGED_MS = 180_000;
  */
 export const mayBreak = (change: WorkloadChange, hasServed: boolean): boolean => {
   const { kind, operation } = change;
-  if (isHomeostatChange(change) || kind === 'Node' || kind === 'Replicas') return false;
+  if (isHomeostatChange(change) || ['Node', 'Replicas', 'Autoscaler'].includes(kind)) return false;
   // A workload that has never served may be a new installation that is still starting. One that was recreated is not.
   if (!hasServed) return kind === 'Template' && operation === 'Recreated';
   // A new object rarely breaks what already runs, unless its purpose is to restrict pods.

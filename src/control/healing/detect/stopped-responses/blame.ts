@@ -9,6 +9,7 @@ import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-k
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import {
   isHomeostatChange,
+  isMetadataOnly,
   isRestartOnly,
   type WorkloadChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -54,7 +55,11 @@ const appliedMs = (
   return Math.max(loadedMs, kind === 'Template' ? newestPodMs : atMs);
 };
 
-/** Returns the changes that took effect around the time of the stop: the newest first, but mere restarts last. */
+/** A chart may put its date on every object, so a route's annotations say less than a new program. */
+const weaknessOf = (change: WorkloadChange): number =>
+  isRestartOnly(change) ? 2 : Number(isMetadataOnly(change));
+
+/** Returns the changes that took effect around the time of the stop: the newest first, but the weak ones last. */
 const changesBefore = (
   state: State,
   workload: WorkloadRef,
@@ -67,11 +72,11 @@ const changesBefore = (
     .of(workload, sinceMs - PROGRESS_DEADLINE_MS)
     .filter((each) => counts(each) && (each.earliestMs ?? each.atMs) <= latestMs)
     .filter((each) => appliedMs(each, newestPodMs) >= sinceMs - CHANGED_MS)
-    .toSorted((a, b) => Number(isRestartOnly(a)) - Number(isRestartOnly(b)) || b.atMs - a.atMs);
+    .toSorted((a, b) => weaknessOf(a) - weaknessOf(b) || b.atMs - a.atMs);
 };
 
-export const changesProgram = ({ kind }: WorkloadChange): boolean =>
-  kind === 'Template' || kind === 'ConfigMap';
+export const changesProgram = ({ kind, mayBeUnchanged }: WorkloadChange): boolean =>
+  kind === 'Template' || kind === 'ConfigMap' || (kind === 'Secret' && !mayBeUnchanged);
 
 /** Returns whether a change of the workload can produce what the route shows now, which is its `sign`. */
 const fitsWorkload = (
