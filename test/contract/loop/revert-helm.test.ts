@@ -18,20 +18,29 @@ import { BAD, GOOD, ours, RevertStage } from './revert-stage.ts';
 const LOGIN = { namespace: 'shop', name: 'login' };
 
 /** A release whose `api` reads a Secret at its start, and exits on a bad key. The policy waives all that it can. */
-const released = async ({ hasChecksum = false } = {}) => {
+const released = async ({ hasChecksum = false, isStateful = false, restartPods = true } = {}) => {
   const deploy = (stage: RevertStage, key: string): void => {
     const api = deployment('api', '1', []);
     api.spec.template.spec.containers[0].envFrom = [{ secretRef: { name: LOGIN.name } }];
     api.spec.template.metadata.annotations = hasChecksum ? { 'checksum/secret': key.at(-2) } : {};
+    if (isStateful) {
+      api.kind = 'StatefulSet';
+      api.spec.updateStrategy = { type: 'RollingUpdate' };
+    }
     storeRevision(stage.server, { namespace: 'shop', name: 'shop' });
     writeSecret(stage.server, LOGIN, { key });
     helmApply(stage.cluster, api);
   };
   const stage = await RevertStage.healthy({
     policy: {
+      targets: [{ name: 'all', kind: isStateful ? 'StatefulSet' : 'Deployment', selector: {} }],
       actions: [
         { name: 'back', rollback: {} },
-        { name: 'undo', revert: { healthyFor: '20s' }, waive: ['UndoesDeploy', 'NotSideBySide'] },
+        {
+          name: 'undo',
+          revert: { healthyFor: '20s', restartPods },
+          waive: ['UndoesDeploy', 'NotSideBySide'],
+        },
       ],
     },
     prepare: (each: RevertStage) => {
@@ -72,10 +81,16 @@ const endings = ({ server, records }: RevertStage) => ({
 });
 
 it.each([
-  { hasChecksum: false, verbs: ['awaitHelm', 'helmDone', 'restart'], changed: ['deployments'] },
-  { hasChecksum: true, verbs: ['awaitHelm', 'helmDone'], changed: [] },
-])('heals through the plugin, with $verbs', async ({ hasChecksum, verbs, changed }) => {
-  const { stage, upgrade, rollBack } = await released({ hasChecksum });
+  ['restarts pods that keep their template', {}, ['deployments']],
+  ['evicts them if it may not restart', { restartPods: false }, ['pods']],
+  ['leaves a rollout to Helm', { hasChecksum: true }, []],
+  [
+    'evicts the pod that a StatefulSet waits for',
+    { hasChecksum: true, isStateful: true },
+    ['pods'],
+  ],
+])('heals through the plugin, and %s', async (_, chart, changed) => {
+  const { stage, upgrade, rollBack } = await released(chart);
   await upgrade(BAD);
   const [request] = stage.records;
   expect(request?.spec, stage.incident?.message).toMatchObject({
@@ -83,7 +98,6 @@ it.each([
       helm: { release: 'shop', badRevision: 2, healthyRevision: 1, unrestorable: ['Secret/login'] },
     },
     approvalCase: { reasons: expect.arrayContaining(['NeedsHelm']) },
-    intents: verbs.map((verb) => ({ verb })),
   });
 
   // An approval without the plugin changes nothing, and names the command.
@@ -95,8 +109,9 @@ it.each([
   expect(stage.server.peek(ours('healingapprovals'))).toMatchObject([
     { status: { result: 'Ignored', message: withCommand } },
   ]);
-  expect(JSON.stringify(stage.messages)).toContain(command);
-  expect(JSON.stringify(stage.messages)).not.toMatch(/helm rollback|decision\\":\\"Approve/);
+  const [{ body }] = stage.messages as Json;
+  expect(body.questions).toMatchObject([{ approve: [command] }]);
+  expect(body.text).not.toContain('helm rollback');
 
   void approveWithPlugin(stage, request, rollBack);
   await stage.run(600, () => stage.incident.state === 'Resolved');

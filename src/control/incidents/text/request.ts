@@ -44,7 +44,7 @@ const revertText = (fields: readonly WrittenField[]): string => {
 
 const changeOf = (action: HealingAction): string | undefined => {
   const { revert, approvalCase } = action.spec;
-  if (revert?.helm) return `has your helm roll ${objectText(action)} back`;
+  if (revert?.helm) return `rolls ${objectText(action)} back, with your own helm`;
   if (revert)
     return revertText(revert.fields ?? []) || `undoes the change to ${objectText(action)}`;
   const object = `${actedOn(action).kind} ${actedOn(action).name}`;

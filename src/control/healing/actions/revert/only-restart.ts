@@ -102,6 +102,8 @@ export const moreThanRestart: Precondition<RevertParams> = {
   objection: (facts) => {
     // Taking back an earlier revert is exempt: the failed requests since have shown that the two versions differ.
     if (!restoresTemplate(facts) || facts.revert?.takesBack) return null;
+    // Helm restores more than the edits show.
+    if (facts.revert?.helm) return null;
     const editsOnlyTemplates = editsOf(facts).every(({ kinds }) =>
       kinds.every((kind) => kind === 'Template'),
     );

@@ -21,6 +21,7 @@ import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../..
 import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { podWaitOf, startObstacle } from '../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
+import { failsToStart } from '../../execute/shared/rollout/stuck-pods.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { byReadyPods, endedAs } from '../../execute/shared/verdict.ts';
 import { MIN_CRASHES } from './pods.ts';
@@ -149,8 +150,13 @@ const settleWorkload = (input: SettleInput): SettleResult => {
   const { spec, status } = record;
   const byHelm = spec.revert?.helm && {
     atMs: Date.parse(status?.doneAt?.at(-1) ?? ''),
-    // Without a restart, only the pods that fail to start are replaced.
-    restoresSettings: spec.intents.every(({ verb }) => verb !== 'restart'),
+    // No rollout replaces the pods that have the present template, as when a restart is not allowed.
+    restoresSettings: input.pods.some(
+      ({ facts }) =>
+        spec.peersBefore.includes(facts.uid) &&
+        facts.templateHash === (input.templateHash ?? workload?.update.revision) &&
+        failsToStart(facts),
+    ),
   };
   const rollout = settleRollout(input, byHelm);
   if (rollout.kind !== 'waiting') return rollout;

@@ -80,7 +80,8 @@ const workloadFields = (facts: ActionFacts) =>
   editsOf(facts).find((each) => editsWorkload(each, facts))?.fields ?? [];
 
 export const restoresTemplate = (facts: RevertInput): boolean =>
-  workloadFields(facts).some(isTemplateField);
+  workloadFields(facts).some(isTemplateField) ||
+  undoneByHelm(facts).some(({ kind }) => kind === 'Template');
 
 /** Returns the workload's present template as `from`, and the one that it has after the revert as `to`. */
 export const templatesOf = (facts: RevertInput): Templates => {
@@ -174,21 +175,23 @@ export const neededByPrevious = (facts: RevertInput) =>
 export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =>
   containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - ROUNDING_MS);
 
-/** Lists the ConfigMaps and Secrets that go back. Helm also restores those that have no edit. */
-const settingsOf = (
-  facts: RevertInput,
-): readonly Pick<ObjectEdit, 'object' | 'atMs' | 'readers'>[] => {
-  const { helm, deploy } = facts.revert ?? {};
-  const ofRelease = (facts.deploy?.changes ?? []).flatMap((change) =>
-    // A changed Secret is seen late, so it is dated by its deploy.
-    helm && deploy && isDuring(change, deploy)
-      ? { object: change.object, atMs: deploy.fromMs }
-      : [],
-  );
-  return [...editsOf(facts), ...ofRelease].filter(({ object }) =>
-    ['ConfigMap', 'Secret'].includes(object.kind),
+/** The changes to this workload that Helm takes back, some of which have no edit. None if Homeostat writes. */
+const undoneByHelm = ({ revert, deploy: seen }: RevertInput) => {
+  const { helm, deploy } = revert ?? {};
+  if (helm === undefined || deploy === undefined) return [];
+  return (
+    (seen?.changes ?? [])
+      .filter((each) => isDuring(each, deploy) && [deploy.manager, ''].includes(each.manager))
+      // A changed Secret is seen late, so all are dated by their deploy.
+      .map(({ kind, object }) => ({ kind, object, atMs: deploy.fromMs, readers: undefined }))
   );
 };
+
+/** Lists the ConfigMaps and Secrets that go back. */
+const settingsOf = (facts: RevertInput) =>
+  [...editsOf(facts), ...undoneByHelm(facts)].filter(({ object }) =>
+    ['ConfigMap', 'Secret'].includes(object.kind),
+  );
 
 /**
  * Whether pods that have started with an edited ConfigMap would keep running after the revert. Pods that started before
