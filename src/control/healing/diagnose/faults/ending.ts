@@ -65,7 +65,7 @@ const unobservedEnding = (why: string): Ending => ({
 
 /**
  * Returns whether an action reverts an object whose change the Incident suspects. A revert names the object by its
- * resource, such as `configmaps`, and a change by its kind, such as `ConfigMap`.
+ * resource, such as `ingresses`, and a change by its kind, such as `Ingress`.
  */
 const revertsSuspect = ({ spec }: HealingAction, { changes = [] }: Tracked): boolean =>
   changes
@@ -74,7 +74,8 @@ const revertsSuspect = ({ spec }: HealingAction, { changes = [] }: Tracked): boo
       ({ kind, name }) =>
         spec.revert?.helm?.unrestorable.includes(`${kind}/${name}`) ||
         spec.revert?.objects.some(
-          (each) => each.resource === `${kind.toLowerCase()}s` && each.name === name,
+          (each) =>
+            each.name === name && /^e?s$/.test(each.resource.replace(kind.toLowerCase(), '')),
         ),
     );
 
