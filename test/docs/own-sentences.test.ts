@@ -36,6 +36,7 @@ type Allowance = Readonly<Record<string, number>>;
 const OUTSIDE_TEXT: Allowance = {
   'analysis/diagnosis/error-fields.ts': 2,
   'cli/scan/saved-text.ts': 2,
+  'cli/undo/preview.ts': 1,
   'console/views/incident-list.ts': 1,
   'console/views/pods.ts': 1,
   'control/change/dry-run.ts': 2,

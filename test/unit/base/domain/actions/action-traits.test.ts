@@ -6,6 +6,7 @@ import { projectFiles, textOf } from '../../../../docs/markdown.ts';
 
 /** Where an action may be named, by a pattern for the start of the path below `src`. */
 const MAY_NAME = {
+  'cli/undo/helm.ts': 'it runs the subcommand of Helm that has the same name',
   'control/healing/actions/|base/domain/actions/action-traits':
     'the actions, their registry and their traits',
   'api/': 'schemas',
