@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Finds the changes that the objects still show, and weighs them as the operator does. */
 
-import { ignoredMigrations } from '../../control/healing/actions/rollback/part.ts';
-import { possibleMigration } from '../../control/healing/actions/undo/data/changed-data.ts';
 import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import { isRestartOnly, type WorkloadChange } from '../../base/domain/diagnosis/change.ts';
 import type { FaultFacts } from '../../base/domain/diagnosis/changes/facts.ts';
@@ -15,6 +13,9 @@ import {
   lastManagerOf,
   usedBy,
 } from '../../control/healing/actions/rollback/other-half.ts';
+import { ignoredMigrations } from '../../control/healing/actions/rollback/part.ts';
+import { possibleMigration } from '../../control/healing/actions/undo/data/changed-data.ts';
+import { withTimeToUpgrade } from '../../control/healing/actions/undo/data/data-upgrade.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
 import { lostLimit } from '../../control/healing/diagnose/release/lost-limit.ts';
 import {
@@ -23,7 +24,6 @@ import {
   reads,
   undoOf,
 } from '../../control/healing/diagnose/release/revisions.ts';
-import { withTimeToUpgrade } from '../../control/healing/actions/undo/data/data-upgrade.ts';
 import { startingWithData } from '../../control/safety/pod-data.ts';
 import { ADAPTERS } from '../../kubernetes/objects/changes/adapters.ts';
 import { changedFields } from '../../kubernetes/objects/changes/fields.ts';

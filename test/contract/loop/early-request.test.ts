@@ -52,7 +52,10 @@ it('rolls back alone at the first exit after `startupGrace`, if nobody responds'
   await stage.run(180, () => restarts() > before);
   expect(stage.changed).toEqual([]);
   await stage.run(20);
-  expect(stage.records.map(({ spec, status }) => [spec.mode, 'actedAt' in status]), JSON.stringify([stage.incident.diagnosis.release, stage.records[0].spec.approvalCase])).toEqual([
+  expect(
+    stage.records.map(({ spec, status }) => [spec.mode, 'actedAt' in status]),
+    JSON.stringify([stage.incident.diagnosis.release, stage.records[0].spec.approvalCase]),
+  ).toEqual([
     ['Approve', false],
     ['Auto', true],
   ]);

@@ -26,11 +26,11 @@ import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
 import type { StoreOptions } from '../actions/revert/value-store.ts';
+import type { MigrationLogReader } from '../actions/undo/data/migration-logs.ts';
 import type { Withholds } from '../detect/investigate/withheld.ts';
 import type { FaultRanking } from '../diagnose/causes/ranking.ts';
 import type { Findings } from '../diagnose/model.ts';
 import type { JobReader } from '../diagnose/release/jobs.ts';
-import type { MigrationLogReader } from '../actions/undo/data/migration-logs.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */

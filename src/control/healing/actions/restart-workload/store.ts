@@ -6,13 +6,13 @@
 
 import { isNamedMigration } from '../../../../base/domain/diagnosis/migration.ts';
 import { humanDuration } from '../../../../base/domain/text/duration.ts';
+import { migrates } from '../../../../kubernetes/objects/job-facts.ts';
 import { runsToCompletion } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataAtRisk, holdsNoData } from '../../execute/shared/data-at-risk.ts';
 import { jobReads } from '../../execute/shared/data-jobs.ts';
-import { migrates } from '../../../../kubernetes/objects/job-facts.ts';
 
 /**
  * A mount path at which a database keeps its data. It either ends in `/data`, `/db` or `/pgdata`, or is the directory

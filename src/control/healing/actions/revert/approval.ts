@@ -4,8 +4,6 @@
  * exactly like a fault, so a revert always asks, unless the step waives the reasons.
  */
 
-import { risksOf } from '../undo/risks.ts';
-import { writer } from './way-back.ts';
 import {
   because,
   type Clause,
@@ -20,6 +18,7 @@ import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.
 import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
+import { risksOf } from '../undo/risks.ts';
 import { addsSomething } from './edits.ts';
 import { exposureWarnings, settingsWarnings } from './exposure.ts';
 import { fieldsText, writtenFields } from './fields.ts';
@@ -36,6 +35,7 @@ import {
   restarts,
   workloadsOf,
 } from './pods.ts';
+import { writer } from './way-back.ts';
 
 /** `reason`: the longest text that a HealingAction stores. `fields`: the part of it that the field names always get. */
 const MAX_LENGTH = { reason: 960, fields: 200 } as const;

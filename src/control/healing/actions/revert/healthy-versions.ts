@@ -347,7 +347,10 @@ export class HealthyVersions {
         followed.set(keyOf(object), { ...object, versions: [], usedMs: nowMs });
     for (const [key, tracked] of followed) {
       if (byObject.has(key)) tracked.usedMs = nowMs;
-      else if ((tracked.versions.length === 0 && !tracked.isReadDenied) || nowMs - tracked.usedMs > UNUSED_MS)
+      else if (
+        (tracked.versions.length === 0 && !tracked.isReadDenied) ||
+        nowMs - tracked.usedMs > UNUSED_MS
+      )
         followed.delete(key);
       if (tracked.catchUp?.()) tracked.catchUp = undefined;
       this.#observe(tracked, suspects.includes(key) ? [] : (byObject.get(key) ?? []), nowMs);

@@ -18,12 +18,12 @@ import type { SeenWorkload } from '../../../gather/workloads.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
-import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { podWaitOf, startObstacle } from '../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../execute/shared/rollout/progress.ts';
 import { failsToStart } from '../../execute/shared/rollout/stuck-pods.ts';
 import { unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { byReadyPods, endedAs } from '../../execute/shared/verdict.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { MIN_CRASHES } from './pods.ts';
 import { ifWorse, isComparisonDue } from './take-back.ts';
 

@@ -3,8 +3,8 @@
 
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
-import { afterHook } from '../undo/data/hooks.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
+import { afterHook } from '../undo/data/hooks.ts';
 
 /** Longer than the kubelet takes to update a mounted ConfigMap, and a detector to notice the result. */
 export const HEALTHY_FOR = '3m';

@@ -4,9 +4,6 @@
  * refused, or `null`. The checks on whether it can restore all that it has to are in `way-back.ts`.
  */
 
-import { checksOf } from '../undo/checks.ts';
-import { onEveryWorkload } from '../undo/writer.ts';
-import { moreThanRestart } from './only-restart.ts';
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS } from '../../../../api/revert.ts';
 import {
@@ -25,12 +22,15 @@ import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { writeOf } from '../../diagnose/release/undo.ts';
 import type { Intent, Precondition } from '../../execute/action.ts';
 import { waitStep } from '../../execute/shared/data-safety.ts';
+import { checksOf } from '../undo/checks.ts';
 import { ROUNDING_MS } from '../undo/timestamps.ts';
+import { onEveryWorkload } from '../undo/writer.ts';
 import { autoscalerOf, isHeld } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { hasValues, isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
 import { ownedByGit, withSuspendIntent } from './git.ts';
+import { moreThanRestart } from './only-restart.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,

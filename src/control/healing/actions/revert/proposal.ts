@@ -30,8 +30,8 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { configMapsOf, usesOf } from '../../../../kubernetes/objects/configuration.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { Peers } from '../../detect/investigate/peers.ts';
-import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { failingIn, obstacleForHelm, obstacleIn, refusalForDependents } from '../undo/obstacles.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import {
   changesAddress,
   decisionsIn,

@@ -39,8 +39,8 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
-import { ROUNDING_MS } from '../undo/timestamps.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { isFixed } from './adapters.ts';
 
 /** A deploy that is this much older than the suspect is left alone, even if it never counted as healthy. */

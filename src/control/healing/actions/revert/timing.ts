@@ -24,9 +24,9 @@ import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { startsBadlyWithoutClaim } from '../../../safety/pod-data.ts';
 import { RECOVERY_LAG_MS } from '../../diagnose/faults/cases.ts';
-import { ROUNDING_MS } from '../undo/timestamps.ts';
 import type { PlanInput } from '../../plan/remedy.ts';
 import { actsOnGuess } from '../undo/steps.ts';
+import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { MIN_CRASHES } from './pods.ts';
 import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } from './scope.ts';
 

@@ -4,9 +4,6 @@
  * that it has to. The "owner" is the tool that made the deploy, such as Helm.
  */
 
-import { changedInKey, type Setting } from '../undo/settings/settings.ts';
-import type { Part, Writer } from '../undo/writer.ts';
-import { suspendable } from './git.ts';
 import type { ManualStep } from '../../../../api/replication.ts';
 import { MAX_REVERTED } from '../../../../base/domain/actions/revert.ts';
 import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
@@ -16,15 +13,18 @@ import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { dependentsText, forwardStep } from '../../diagnose/changes/dependents.ts';
 import { undoStep, undoWhole, withRestart } from '../../diagnose/changes/owner-command.ts';
 import type { Precondition } from '../../execute/action.ts';
+import { changedInKey, type Setting } from '../undo/settings/settings.ts';
+import type { Part, Writer } from '../undo/writer.ts';
 import { isTemplateField } from './edits.ts';
+import { suspendable } from './git.ts';
 import type { RevertParams } from './params.ts';
 import {
   editsOf,
   evictsStuckPods,
-  replacesPods,
   liveOf,
   neededByPrevious,
   type RevertInput,
+  replacesPods,
   restoresTemplate,
   undoOf,
   workloadsOf,

@@ -8,10 +8,6 @@
  * an approver is needed, and `intents` lists the writes.
  */
 
-import { risksOf } from '../undo/risks.ts';
-import { migrationLogsSince, partOf } from './part.ts';
-import { unreadLogWarning } from '../undo/data/migration.ts';
-import { exchangedConfigMaps } from '../undo/settings/settings.ts';
 import {
   because,
   type Clause,
@@ -35,7 +31,6 @@ import { surroundingReads } from '../../diagnose/release/surroundings.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { stuckPods } from '../../diagnose/restart/pods.ts';
 import type { Action, ActionFacts, Intent, IntentTarget } from '../../execute/action.ts';
-import { dependencies } from '../undo/dependencies.ts';
 import {
   handBack,
   handBackRequest,
@@ -49,11 +44,16 @@ import {
   suspensionReads,
 } from '../../execute/shared/suspend.ts';
 import { evict, evictedBy, guardedPatch, probeEviction } from '../../execute/shared/writes.ts';
+import { unreadLogWarning } from '../undo/data/migration.ts';
+import { dependencies } from '../undo/dependencies.ts';
 import { undo } from '../undo/propose.ts';
+import { risksOf } from '../undo/risks.ts';
+import { exchangedConfigMaps } from '../undo/settings/settings.ts';
 import { argoDoubt, probePromotion, promotion, promotionRequest } from './argo.ts';
 import { guards } from './guards.ts';
 import { masking } from './masked-patch.ts';
 import { type RollbackParams, rollbackParams } from './params.ts';
+import { migrationLogsSince, partOf } from './part.ts';
 import { writtenPlan } from './partial.ts';
 import { leftBehind, preconditions, writer } from './preconditions.ts';
 import { claims, interruption, predict, settle } from './progress.ts';

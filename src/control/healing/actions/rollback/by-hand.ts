@@ -4,7 +4,7 @@
 import type { ManualStep } from '../../../../api/replication.ts';
 import { originOf } from '../../../../kubernetes/objects/origin.ts';
 import { ownerStep } from '../../diagnose/changes/owner-command.ts';
-import { type RollbackPlan } from '../../diagnose/release/revisions.ts';
+import type { RollbackPlan } from '../../diagnose/release/revisions.ts';
 import { lastManagerOf } from './other-half.ts';
 
 /**

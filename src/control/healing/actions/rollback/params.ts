@@ -4,9 +4,9 @@
 import { z } from 'zod';
 import { durationFrom } from '../../../../api/scalars.ts';
 import { timingParams } from '../../diagnose/release/timing.ts';
-import { afterHook } from '../undo/data/hooks.ts';
 import { criticalDaemonSets } from '../../execute/shared/node-at-risk.ts';
 import { SUSPEND_FOR } from '../../execute/shared/suspend.ts';
+import { afterHook } from '../undo/data/hooks.ts';
 
 /** Schema of `rollback` in a step. */
 export const rollbackParams = z

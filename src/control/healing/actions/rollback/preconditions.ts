@@ -7,12 +7,6 @@
  * that contains the template. The "other half" is what the same deploy changed outside the template.
  */
 
-import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
-import { servesSteadily } from '../../../safety/failing-pods.ts';
-import { hasUpgrade, provenMigration } from '../undo/data/changed-data.ts';
-import { aboutWorkload, checksOf, stoppedBy } from '../undo/checks.ts';
-import type { Writer } from '../undo/writer.ts';
-import { partOf } from './part.ts';
 import {
   because,
   type Clause,
@@ -22,6 +16,7 @@ import {
 } from '../../../../base/domain/actions/approval-case.ts';
 import { isMarked, NO_ROLLBACK } from '../../../../base/domain/cluster/marks.ts';
 import { isSuspendable } from '../../../../base/domain/cluster/workload-kinds.ts';
+import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import { EARLY_ALARM } from '../../../../base/domain/evidence/warm-up.ts';
 import { templateCommand } from '../../../../kubernetes/objects/helm-fields.ts';
 import { argoNameOf } from '../../../../kubernetes/objects/origin.ts';
@@ -29,6 +24,7 @@ import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
 import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf, hasApplications } from '../../../../kubernetes/objects/replica-owner.ts';
 import { trackedText } from '../../../gitops/source-text.ts';
+import { servesSteadily } from '../../../safety/failing-pods.ts';
 import { startingWithData } from '../../../safety/pod-data.ts';
 import { servedInstead } from '../../diagnose/release/last-healthy.ts';
 import { unrelatedWait } from '../../diagnose/release/not-ready.ts';
@@ -43,12 +39,16 @@ import { heldVolume, onlyOnNewNodes } from '../../diagnose/release/surroundings.
 import { whyMistimed } from '../../diagnose/release/timing.ts';
 import { verdictOn } from '../../diagnose/release/verdict.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
+import { aboutWorkload, checksOf, stoppedBy } from '../undo/checks.ts';
+import { hasUpgrade, provenMigration } from '../undo/data/changed-data.ts';
 import { missingDependencies } from '../undo/dependencies.ts';
 import { refusedLogin } from '../undo/refused-login.ts';
+import type { Writer } from '../undo/writer.ts';
 import { holderBlocked } from './argo.ts';
 import { maskedPatch } from './masked-patch.ts';
 import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
+import { partOf } from './part.ts';
 import { dropsChecksum, halfWarning, whyNotHalf } from './partial.ts';
 import { cameBack, isMadeByRevert, isReleasedAgain } from './repeated.ts';
 import { clearedRelease, mayBeFix, skipWarning } from './skipped.ts';

@@ -11,12 +11,12 @@ import { afterMigration } from '../../diagnose/changes/owner-command.ts';
 import { lostLimit, outgrownLimit } from '../../diagnose/release/lost-limit.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { dataPreconditions } from '../../execute/shared/data-safety.ts';
+import { baselineMissing, suspensionChanged } from '../../execute/shared/suspend.ts';
+import { awaitedJob, provenMigration } from './data/changed-data.ts';
 import { withTimeToUpgrade } from './data/data-upgrade.ts';
 import { missingDependencies } from './dependencies.ts';
 import { notOverwritten } from './overwritten.ts';
 import { refusedLogin } from './refused-login.ts';
-import { baselineMissing, suspensionChanged } from '../../execute/shared/suspend.ts';
-import { awaitedJob, provenMigration } from './data/changed-data.ts';
 import { type OwnChecks, onEveryWorkload, type Part, type Writer } from './writer.ts';
 
 /** Makes a sentence of a clause that follows the name of the workload. */
@@ -36,45 +36,26 @@ const hasStartedAfterAll = ({ undo }: Part, { release, history, record }: Action
   return readyMs > requestedMs && undo.peers.filter(undo.isNew).some(serves);
 };
 
-export const checksOf = <Params>(
-  writer: Writer<Params>,
-  own: OwnChecks<Params>,
-): readonly Precondition<Params>[] => {
+/** Wraps a check of the part in one workload, which passes if there is none. */
+const aboutPart =
+  <Params>(
+    { partOf }: Writer<Params>,
+    clauseOf: (part: Part, facts: ActionFacts<Params>) => string | false | null | undefined,
+  ) =>
+  (facts: ActionFacts<Params>) => {
+    const part = partOf(facts);
+    return aboutWorkload(facts, part && clauseOf(part, facts));
+  };
+
+/** These come before any check whose advice is the deploy tool's undo, which would harm the data just as well. */
+const checksOnData = <Params>(writer: Writer<Params>): readonly Precondition<Params>[] => {
   type Facts = ActionFacts<Params>;
   const onAll = (check: Precondition<Params>) => onEveryWorkload(writer, check);
-  const about =
-    (clauseOf: (part: Part, facts: Facts) => string | false | null | undefined) =>
-    (facts: Facts) => {
-      const part = writer.partOf(facts);
-      return aboutWorkload(facts, part && clauseOf(part, facts));
-    };
   const migrator = (facts: Facts) => {
     const part = writer.partOf(facts);
     return part && provenMigration(part, facts);
   };
-  const loginObjection = about(
-    ({ undo, changesLogin }, facts) => !changesLogin && refusedLogin(undo, facts),
-  );
   return [
-    onAll(notOverwritten),
-    ...own.plan,
-    {
-      title: 'Has no new pod become Ready since the request was made?',
-      reason: 'SignalCleared',
-      objection: about(
-        (part, facts) =>
-          hasStartedAfterAll(part, facts) && 'needs no undo: a new pod has become Ready after all',
-      ),
-    },
-    {
-      title:
-        'Is more wrong with the new pods than a wait for a node, a volume or a readiness gate, crashes on a new node, or the loss of a raised limit?',
-      reason: 'NoWayBack',
-      objection: about(({ undo }, facts) => {
-        const why = writer.outsideCause(facts) ?? lostLimit(undo);
-        return why && `keeps its deploy, because ${why}`;
-      }),
-    },
     ...dataPreconditions(
       (facts: Facts) => stoppedBy(writer.partOf(facts)),
       (facts) => writer.partOf(facts)?.undo,
@@ -101,15 +82,49 @@ export const checksOf = <Params>(
       // Only the failing workload can show that it fails despite the Jobs. One that works has nothing to wait for.
       title: 'Have the Jobs of the release ended or failed, and have its pods failed since?',
       reason: 'NotCorroborated',
-      objection: about((part, facts) => {
+      objection: aboutPart(writer, (part, facts) => {
         const why = awaitedJob(part, facts);
         return why && `keeps its deploy for now: ${why}`;
       }),
     },
+  ];
+};
+
+export const checksOf = <Params>(
+  writer: Writer<Params>,
+  own: OwnChecks<Params>,
+): readonly Precondition<Params>[] => {
+  const onAll = (check: Precondition<Params>) => onEveryWorkload(writer, check);
+  const loginObjection = aboutPart(
+    writer,
+    ({ undo, changesLogin }, facts) => !changesLogin && refusedLogin(undo, facts),
+  );
+  return [
+    onAll(notOverwritten),
+    ...own.plan,
+    {
+      title: 'Has no new pod become Ready since the request was made?',
+      reason: 'SignalCleared',
+      objection: aboutPart(
+        writer,
+        (part, facts) =>
+          hasStartedAfterAll(part, facts) && 'needs no undo: a new pod has become Ready after all',
+      ),
+    },
+    {
+      title:
+        'Is more wrong with the new pods than a wait for a node, a volume or a readiness gate, crashes on a new node, or the loss of a raised limit?',
+      reason: 'NoWayBack',
+      objection: aboutPart(writer, ({ undo }, facts) => {
+        const why = writer.outsideCause(facts) ?? lostLimit(undo);
+        return why && `keeps its deploy, because ${why}`;
+      }),
+    },
+    ...checksOnData(writer),
     onAll({
       title: 'Would no pod get back a memory limit that had to be raised?',
       reason: 'NoWayBack',
-      objection: about(({ undo }) => {
+      objection: aboutPart(writer, ({ undo }) => {
         const why = outgrownLimit(undo);
         return why && `keeps its deploy, because ${why}`;
       }),
@@ -136,7 +151,7 @@ export const checksOf = <Params>(
       title:
         'Does everything that only a previous template refers to still exist, or is it restored?',
       reason: 'NoWayBack',
-      objection: about(({ needs }, facts) => missingDependencies(needs, facts)),
+      objection: aboutPart(writer, ({ needs }, facts) => missingDependencies(needs, facts)),
       manualStep: writer.wholeDeployStep,
     }),
     ...own.last,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Decides whether a release is worth a request, although no comparison of its pods points to it. */
 
-import { POD_CLOCK_MS, BEFORE_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
 import { changesBehaviour } from '../revert/proposal.ts';
 import type { Scope } from '../revert/scope.ts';

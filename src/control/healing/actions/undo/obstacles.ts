@@ -18,10 +18,10 @@ import {
   isCreatedBy,
   sharedEdits,
 } from '../../diagnose/changes/dependents.ts';
-import { isMaintenanceSwitch } from './settings/maintenance.ts';
-import { ROUNDING_MS } from './timestamps.ts';
 import { nameOf } from '../revert/changed-objects.ts';
 import { changesWorkload, hasNewImage, isTarget, needsUndo, type Scope } from '../revert/scope.ts';
+import { isMaintenanceSwitch } from './settings/maintenance.ts';
+import { ROUNDING_MS } from './timestamps.ts';
 
 /** The workloads that the diagnosis blames, as `Kind/name`. */
 export const failingIn = ({ suspect, context }: Scope) => blamedIn(context.weighed, suspect);

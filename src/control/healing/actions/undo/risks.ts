@@ -14,15 +14,15 @@ import { serves } from '../../../../base/domain/actions/healing.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 import { dataWarnings } from '../../execute/shared/data-safety.ts';
-import { unreadableDependencies } from './dependencies.ts';
+import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
+import { failsToStart } from '../../execute/shared/rollout/stuck-pods.ts';
+import { stoppedBy } from './checks.ts';
+import { dataRisks } from './data/changed-data.ts';
 import { loggedMigrationWarning } from './data/migration.ts';
+import { unreadableDependencies } from './dependencies.ts';
 import { mayBeOverwritten } from './overwritten.ts';
 import { sensitiveSettings } from './settings/sensitive-settings.ts';
 import { changedInTemplates, type Setting } from './settings/settings.ts';
-import { nodeAtRisk } from '../../execute/shared/node-at-risk.ts';
-import { failsToStart } from '../../execute/shared/rollout/stuck-pods.ts';
-import { dataRisks } from './data/changed-data.ts';
-import { stoppedBy } from './checks.ts';
 import type { Part, Writer } from './writer.ts';
 
 /** With `OnDelete` the owner decides when a pod goes, so the undo asks, and says which pods it replaces. */

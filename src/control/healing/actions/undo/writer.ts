@@ -9,8 +9,8 @@ import type { PodFacts } from '../../../../base/domain/actions/healing.ts';
 import type { Reference } from '../../../../kubernetes/objects/template-references.ts';
 import type { Undo } from '../../diagnose/release/undo.ts';
 import type { ActionFacts, Precondition } from '../../execute/action.ts';
-import type { Setting } from './settings/settings.ts';
 import type { Suspendable } from '../../execute/shared/suspend.ts';
+import type { Setting } from './settings/settings.ts';
 
 /** What goes back in one workload. */
 export interface Part {

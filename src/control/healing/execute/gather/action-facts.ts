@@ -20,8 +20,8 @@ import {
 } from '../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { allowedAtMs } from '../../../safety/leak-exceptions.ts';
-import { JobReader } from '../../diagnose/release/jobs.ts';
 import { MigrationLogReader } from '../../actions/undo/data/migration-logs.ts';
+import { JobReader } from '../../diagnose/release/jobs.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';

@@ -15,6 +15,9 @@ import { whyWaiversUnchecked } from '../../../change/approval/waiver-author.ts';
 import { bothFacts, mapFact, sharingReads } from '../../../gather/reads.ts';
 import { readSources } from '../../../gather/sources.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
+import { deployFacts } from '../../actions/undo/reads/deploy.ts';
+import { withJobRuns, withServingState } from '../../actions/undo/reads/hooks.ts';
+import { readRevertFacts, withOtherWorkloads } from '../../actions/undo/reads/revert.ts';
 import { oomKillsOf } from '../../diagnose/limits/oom-kills.ts';
 import { changesAround } from '../../diagnose/release/changes.ts';
 import type { ActionFacts } from '../action.ts';
@@ -25,11 +28,8 @@ import { basisOfPlan } from './basis.ts';
 import { withClaimUsers } from './claim-users.ts';
 import { gatherClues } from './clues.ts';
 import { readAll } from './common-reads.ts';
-import { deployFacts } from '../../actions/undo/reads/deploy.ts';
 import { faultyPodOf } from './faulty-pod.ts';
-import { withJobRuns, withServingState } from '../../actions/undo/reads/hooks.ts';
 import { type ActionPreview, previewAction, resolveAndPreview } from './preview.ts';
-import { readRevertFacts, withOtherWorkloads } from '../../actions/undo/reads/revert.ts';
 
 /** The facts for the guards, and the namespace's HealingActions in full (`facts` has only their summaries). */
 export interface GatheredPlan {

@@ -5,8 +5,8 @@
  * transient, such as a cooldown; any other refusal ends the record.
  */
 
-import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
 import type { HealingAction } from '../../../../api/healing-action.ts';
+import { restoresTemplate } from '../../../../base/domain/actions/action-traits.ts';
 import { type BlockReason, PASS, type Verdict } from '../../../../base/domain/actions/verdict.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';

@@ -5,17 +5,17 @@
  * image on a volume, and a mere hook, is a guess, and makes the undo ask.
  */
 
-import { at } from '../../../../../kubernetes/objects/raw-json.ts';
-import { gitToolOf } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { because, type Clauses, note } from '../../../../../base/domain/actions/approval-case.ts';
 import { humanDuration } from '../../../../../base/domain/text/duration.ts';
+import { at } from '../../../../../kubernetes/objects/raw-json.ts';
+import { gitToolOf } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { couldBeCause } from '../../../diagnose/release/relevance.ts';
 import type { Undo } from '../../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../../execute/action.ts';
+import type { Part } from '../writer.ts';
 import { upgradesIn } from './data-upgrade.ts';
 import { awaitedHook, hookWarning, withExcuses } from './hooks.ts';
 import { migrationOf, skippedMigration } from './migration.ts';
-import type { Part } from '../writer.ts';
 
 type Release = Pick<Part, 'undo' | 'hasNotRun' | 'ignores'>;
 

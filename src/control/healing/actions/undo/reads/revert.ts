@@ -14,6 +14,10 @@ import {
   readObject,
 } from '../../../../gather/reads.ts';
 import type { GatheredFacts } from '../../../../safety/gathered-facts.ts';
+import { dependentsOf, isShared } from '../../../diagnose/changes/dependents.ts';
+import type { ActionFacts } from '../../../execute/action.ts';
+import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
+import type { GatherRequest } from '../../../execute/gather/action-facts.ts';
 import { autoscalerOf, isHeld, placeOf } from '../../revert/adapters.ts';
 import {
   editOf,
@@ -26,10 +30,6 @@ import {
 import { INCIDENTS, movedProblems, problemsIn } from '../../revert/outcome.ts';
 import { takenBack } from '../../revert/take-back.ts';
 import { type StoreOptions, ValueStore } from '../../revert/value-store.ts';
-import { dependentsOf, isShared } from '../../../diagnose/changes/dependents.ts';
-import type { ActionFacts } from '../../../execute/action.ts';
-import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
-import type { GatherRequest } from '../../../execute/gather/action-facts.ts';
 
 /** Returns whether the live object is as the change log last saw it. An edit that the log has not seen may be a fix. */
 const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean => {

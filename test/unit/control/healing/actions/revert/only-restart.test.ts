@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import type { RevertInput } from '../../../../../../src/control/healing/actions/revert/pods.ts';
 import { moreThanRestart } from '../../../../../../src/control/healing/actions/revert/only-restart.ts';
+import type { RevertInput } from '../../../../../../src/control/healing/actions/revert/pods.ts';
 import { actFacts } from '../../../safety/valid-input.ts';
 
 const app = { name: 'app', image: 'web:1' };

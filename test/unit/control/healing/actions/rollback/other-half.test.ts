@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
-import { askedText } from '../why-ask.ts';
 import { expect, it } from 'vitest';
+import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { leftOfDeploy } from '../../../../../../src/control/healing/actions/rollback/other-half.ts';
 import {
   leftBehind,
@@ -13,6 +12,7 @@ import {
   planRollback,
   type RollbackPlan,
 } from '../../../../../../src/control/healing/diagnose/release/revisions.ts';
+import { askedText } from '../why-ask.ts';
 import { released } from './released.ts';
 
 const atMs = released().nowMs - 120_000;
@@ -34,7 +34,12 @@ const sum = { 'checksum/config': 'b' };
 it.each<[string, object, object, string?]>([
   ['an edit in the same deploy', { changes: [edit] }, {}, 'NoWayBack'],
   ['a suspect that an earlier leader saw', { suspects: [row] }, {}, 'NoWayBack'],
-  ['an edit by an early hook', { changes: [{ ...edit, atMs: atMs - 300_000 }] }, sum, 'PartialUndo'],
+  [
+    'an edit by an early hook',
+    { changes: [{ ...edit, atMs: atMs - 300_000 }] },
+    sum,
+    'PartialUndo',
+  ],
   ['the checksum of an unreadable ConfigMap', { knowsConfigMaps: false }, sum, 'PartialUndo'],
   [
     'a suspect that another tool wrote at the same time',

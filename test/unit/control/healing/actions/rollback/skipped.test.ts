@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { partOf } from '../../../../../../src/control/healing/actions/rollback/part.ts';
-import { provenMigration } from '../../../../../../src/control/healing/actions/undo/data/changed-data.ts';
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { partOf } from '../../../../../../src/control/healing/actions/rollback/part.ts';
+import { provenMigration } from '../../../../../../src/control/healing/actions/undo/data/changed-data.ts';
 import { askedText } from '../why-ask.ts';
 import { asRollout, failing, objectionTo, released } from './released.ts';
 
