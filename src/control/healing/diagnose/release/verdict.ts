@@ -10,6 +10,7 @@
 
 import {
   changeText,
+  isMetadataOnly,
   isRemoval,
   type WorkloadChange,
 } from '../../../../base/domain/diagnosis/change.ts';
@@ -56,6 +57,11 @@ const MAX_CHANGES = 3;
 const isUnknownToAnalysis = (change: WorkloadChange): boolean =>
   isRemoval(change) || !['Template', 'ConfigMap', 'Flag'].includes(change.kind);
 
+/** Charts put a commit or a date on every object. Only the annotations that configure an ingress controller count. */
+const isOnlyNoted = (change: WorkloadChange): boolean =>
+  isMetadataOnly(change) &&
+  !change.fields.some(({ path }) => /ingress|nginx|haproxy|konghq/.test(path));
+
 /** Returns the kind of symptom that another change would have to explain. */
 const symptomOf = ({ release: comparison, evidence }: VerdictFacts) => {
   if (evidence?.deadlock !== undefined) return 'deadlock';
@@ -71,7 +77,7 @@ const otherChanges = (facts: VerdictFacts): readonly string[] => {
   // A change of the workload's own template is the release itself, so it does not compete. For a deadlock the analysis
   // lists no `alternatives`, so every other change of the workload is weighed here.
   const inWorkload = (changes?.own ?? [])
-    .filter((change) => change.kind !== 'Template')
+    .filter((change) => change.kind !== 'Template' && !isOnlyNoted(change))
     .filter((change) => symptom === 'deadlock' || isUnknownToAnalysis(change))
     .map((change) => ({ change, role: 'cause' as const }));
   const inDependencies = (changes?.ofDependencies ?? [])
