@@ -9,10 +9,15 @@ import { startControlPlane } from '../../rig/control-plane/start-control-plane.t
 import { deploymentOf, LiveShops, settingsOf } from './live-shops.ts';
 
 const CASES = (['helm3', 'helm'] as const).flatMap((program) =>
-  (['rollback', 'correction'] as const).map((next) => ({ name: `${program}-${next}`, program, next })),
+  (['rollback', 'correction'] as const).map((next) => ({
+    name: `${program}-${next}`,
+    program,
+    next,
+  })),
 );
 const KINDS = 'revert.kinds={ConfigMap,Service,Deployment,Ingress,HorizontalPodAutoscaler}';
-const RESTORED = '{..backend.service.name} {..maxReplicas} {..minReadySeconds} {..annotations.level}';
+const RESTORED =
+  '{..backend.service.name} {..maxReplicas} {..minReadySeconds} {..annotations.level}';
 
 let shops: LiveShops;
 

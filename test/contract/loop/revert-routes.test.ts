@@ -11,7 +11,9 @@ const API = { ...WEB, name: 'api' };
 const HPA = 'HorizontalPodAutoscaler';
 const TOKEN = 'hunter2-token';
 const RELEASE = { 'meta.helm.sh/release-name': 'shop', 'meta.helm.sh/release-namespace': 'shop' };
-const WAIVING = { actions: [{ name: 'undo', revert: { healthyFor: '20s' }, waive: ['UndoesDeploy'] }] };
+const WAIVING = {
+  actions: [{ name: 'undo', revert: { healthyFor: '20s' }, waive: ['UndoesDeploy'] }],
+};
 
 const chart = (URL: string, spec: object = {}): readonly Json[] => {
   const settings = configMap('settings', { URL });
@@ -67,19 +69,22 @@ const resourcesOf = ({ revert }: Json): readonly string[] =>
 it.each([
   ['Ingress', ingressTo, 'api-active', 'spec.rules[0].http.paths[0].backend.service.name'],
   ['HTTPRoute', httpRouteTo, 'typo', 'spec.rules[0].backendRefs[typo]'],
-])('restores the backend of an %s after approval, despite a waiver', async (kind, to, bad, path) => {
-  const stage = await released((each) => helm(each, kind, to('api')));
-  helm(stage, kind, to(bad));
-  const spec = await requested(stage);
-  expect(spec.approvalCase.reasons).toContain('OtherSettings');
-  expect(spec.revert.fields[0]).toMatchObject({ kind, path });
-  expect(stage.changed).toEqual([]);
-  stage.kill();
-  await stage.decide();
-  expect([stage.action.phase, find(stage, kind).spec]).toEqual(['Succeeded', to('api')]);
-  expect(stage.changed).toEqual([restorableCollection(kind).resource]);
-  expect(JSON.stringify(stage.records)).not.toContain(TOKEN);
-});
+])(
+  'restores the backend of an %s after approval, despite a waiver',
+  async (kind, to, bad, path) => {
+    const stage = await released((each) => helm(each, kind, to('api')));
+    helm(stage, kind, to(bad));
+    const spec = await requested(stage);
+    expect(spec.approvalCase.reasons).toContain('OtherSettings');
+    expect(spec.revert.fields[0]).toMatchObject({ kind, path });
+    expect(stage.changed).toEqual([]);
+    stage.kill();
+    await stage.decide();
+    expect([stage.action.phase, find(stage, kind).spec]).toEqual(['Succeeded', to('api')]);
+    expect(stage.changed).toEqual([restorableCollection(kind).resource]);
+    expect(JSON.stringify(stage.records)).not.toContain(TOKEN);
+  },
+);
 
 it('requests nothing after a sound change of a route and an autoscaler', async () => {
   const stage = await released();
@@ -94,8 +99,9 @@ it("leaves a route that it may not read to Helm's own rollback", async () => {
     each.isDenied = ({ resource }) => resource === 'ingresses';
   });
   helm(stage, 'Ingress', ingressTo('typo'));
-  expect((await requested(stage)).revert).toMatchObject({
-    helm: { unrestorable: ['Ingress/api'] },
+  expect(await requested(stage)).toMatchObject({
+    revert: { helm: { unrestorable: ['Ingress/api'] } },
+    approvalReason: expect.stringMatching(/^this may loosen access: Ingress api/),
   });
 });
 
@@ -107,7 +113,10 @@ it('creates a deleted route again with the rest of a deploy, and says first that
   expect(spec.approvalReason).toMatch(/^this opens access: Ingress api .*shop\.test/);
   expect(spec.revert.objects.at(-1)).toMatchObject({ verb: 'create', resource: 'ingresses' });
   await stage.decide();
-  expect([stage.action.phase, find(stage, 'Ingress').spec]).toEqual(['Succeeded', ingressTo('api')]);
+  expect([stage.action.phase, find(stage, 'Ingress').spec]).toEqual([
+    'Succeeded',
+    ingressTo('api'),
+  ]);
 });
 
 it("restores an autoscaler, a workload's settings and a Service's annotation", async () => {
@@ -116,7 +125,12 @@ it("restores an autoscaler, a workload's settings and a Service's annotation", a
   helm(stage, HPA, scaling(1));
   helm(stage, 'Service', find(stage, 'Service').spec, { 'mesh.test/key': TOKEN });
   const spec = await requested(stage);
-  expect(resourcesOf(spec)).toEqual(['configmaps', 'deployments', 'horizontalpodautoscalers', 'services']);
+  expect(resourcesOf(spec)).toEqual([
+    'configmaps',
+    'deployments',
+    'horizontalpodautoscalers',
+    'services',
+  ]);
   await stage.decide();
   expect([
     stage.action.phase,
@@ -128,7 +142,10 @@ it("restores an autoscaler, a workload's settings and a Service's annotation", a
 });
 
 it.each<[string, (hpa: Json) => unknown]>([
-  ['a ReplicaHold has raised', ({ metadata }) => Object.assign(metadata.annotations, { [FLOOR]: '{}' })],
+  [
+    'a ReplicaHold has raised',
+    ({ metadata }) => Object.assign(metadata.annotations, { [FLOOR]: '{}' }),
+  ],
   [
     'KEDA owns',
     ({ metadata }) => {

@@ -29,7 +29,7 @@ const NOTES = new RegExp(
 );
 
 /** Returns whether a label or annotation is bookkeeping, whoever writes it. */
-const isNoise = (key: string): boolean => VERSION_LABELS.includes(key) || NOTES.test(key);
+export const isNoise = (key: string): boolean => VERSION_LABELS.includes(key) || NOTES.test(key);
 
 /** Returns whether an entry of `managedFields` is that of kubectl, Helm or a GitOps tool. */
 export const isByTool = (entry: unknown): boolean => {

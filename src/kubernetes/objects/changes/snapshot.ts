@@ -42,6 +42,8 @@ export interface ScopedChange {
 export const SNAPSHOT = `snapshot-${digest('')}`;
 
 const MAX = { writes: 4, fields: 16, scopeLength: 4_096, specLength: 768 } as const;
+/** A change lists no more fields than this. */
+export const MAX_CHANGED_FIELDS = MAX.fields;
 /** The API server records whole seconds. */
 const JUST_NOW_MS = 2_000;
 /** An older write that is found at the first sight of an object explains nothing, unless pods have yet to read it. */

@@ -5,7 +5,13 @@ import { FLOOR } from '../../../../base/domain/cluster/marks.ts';
 import { isRoute, restorableCollection } from '../../../../base/domain/cluster/restorable-kinds.ts';
 import { isHealable } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { ChangeKind, ObjectName } from '../../../../base/domain/diagnosis/change.ts';
-import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import {
+  isByAuthor,
+  isNoise,
+  metadataGroup,
+  VERSION_LABELS,
+} from '../../../../kubernetes/objects/changes/metadata.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 
 /** The parts of an object that go back whole with a kind of change. Any other field does only if a change names it. */
@@ -35,15 +41,15 @@ const FIXED_FIELDS = {
   ],
 };
 
-/** Matches the labels and annotations that tools keep for their own records, and Homeostat's marks. */
-const BOOKKEEPING =
-  /^([\w.-]+\.)?(homeostat\.dev|helm\.sh|fluxcd\.io|argoproj\.io)\/|^(deployment\.kubernetes\.io|deprecated\.daemonset|kubectl\.kubernetes\.io)|^kubernetes\.io\/change-cause$/;
+/** Matches the labels and annotations that steer Homeostat or a deploy tool, such as a suspension or a sync wave. */
+const FOR_TOOLS = /^([\w.-]+\.)?(homeostat\.dev|helm\.sh|fluxcd\.io|argoproj\.io)\//;
 
 /** Whether a field is never written. @param path as the change log names it, such as `spec.strategy` */
 export const isFixed = (kind: string, path: string): boolean => {
-  const [part, field = '', ...key] = path.split('.');
+  const [part, field = '', ...rest] = path.split('.');
+  const key = rest.join('.');
   if (part === 'metadata')
-    return !['labels', 'annotations'].includes(field) || BOOKKEEPING.test(key.join('.'));
+    return !['labels', 'annotations'].includes(field) || isNoise(key) || FOR_TOOLS.test(key);
   if (part !== 'spec') return part !== 'data' && part !== 'binaryData';
   if (kind === 'Service') return FIXED_FIELDS.Service.includes(field);
   return isHealable(kind) && FIXED_FIELDS.workload.includes(field);
@@ -97,15 +103,19 @@ const withoutAllocatedAddress = (service: unknown): unknown => {
   return setsOwnAddress ? at(service, 'spec') : rest;
 };
 
-/** A workload's records, such as its revision, change with each rollout, and would make equal versions differ. */
+/**
+ * Keeps the labels and annotations that the change log compares, and kubectl's copy of the manifest. The others, such
+ * as a Deployment's revision, change with each rollout, and would make equal versions differ.
+ */
 const workloadMetadata = (raw: unknown): object => {
-  const without = (part: string) =>
-    Object.fromEntries(
-      Object.entries(textsAt(raw, 'metadata', part)).filter(
-        ([key]) => key === LAST_APPLIED || !BOOKKEEPING.test(key),
-      ),
-    );
-  return { labels: without('labels'), annotations: without('annotations') };
+  const kept = (part: 'labels' | 'annotations', more: readonly string[]) => {
+    const compared = Object.keys(metadataGroup(Object(raw), part, isByAuthor));
+    return picked(at(raw, 'metadata', part), ...compared, ...more);
+  };
+  return {
+    labels: kept('labels', VERSION_LABELS),
+    annotations: kept('annotations', [LAST_APPLIED]),
+  };
 };
 
 /** Reduces an object to what is needed to restore it, and to know who owns it. */

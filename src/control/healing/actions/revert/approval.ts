@@ -20,7 +20,7 @@ import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { risksOf } from '../undo/risks.ts';
 import { addsSomething } from './edits.ts';
-import { exposureWarnings, settingsWarnings } from './exposure.ts';
+import { exposureWarnings, settingsWarnings, unknownExposure } from './exposure.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import { gitNote } from './git.ts';
 import {
@@ -169,7 +169,10 @@ export const whyAsk = (facts: RevertInput): Clauses => {
     ...doubtsOf(facts, earlier?.name),
     ...[...(revert?.notes ?? []), ...consequencesOf(facts), helmNote(facts)].map(note),
   ];
-  const exposure = editsOf(facts).flatMap((each) => exposureWarnings(each, liveOf(facts, each)));
+  const exposure = [
+    ...editsOf(facts).flatMap((each) => exposureWarnings(each, liveOf(facts, each))),
+    unknownExposure(facts),
+  ];
   const maxFieldsLength = Math.max(
     MAX_LENGTH.fields,
     MAX_LENGTH.reason - clausesText([...exposure, ...rest]).length,

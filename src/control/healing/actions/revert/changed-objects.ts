@@ -20,6 +20,7 @@ import {
 import { addedReplicas } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
 import { changesSamePart, DEPLOY_MS } from '../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
+import { MAX_CHANGED_FIELDS } from '../../../../kubernetes/objects/changes/snapshot.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import { isKedasOwn } from '../../../../kubernetes/objects/replica-owner.ts';
@@ -106,10 +107,10 @@ const laterThan = ({ log, changes }: Scope, objectChanges: Changes): Changes =>
 /** The paths that a change names outside of a workload's template and replicas, which have their own rules. */
 const namedPathsOf = (change: ObservedChange): readonly string[] => {
   if (['Template', 'Replicas'].includes(change.kind)) return [];
-  // Without fields, the previous version of the route was not seen, and any annotation may have changed.
-  return change.kind === 'Route' && change.fields.length === 0
-    ? ['metadata.annotations']
-    : pathsOf([change]);
+  // The log cuts a long list of fields short, and has none for a route whose previous version it has not seen.
+  const { length } = change.fields;
+  const isIncomplete = length >= MAX_CHANGED_FIELDS || (change.kind === 'Route' && length === 0);
+  return isIncomplete && change.kind !== 'ConfigMap' ? ['spec', 'metadata'] : pathsOf([change]);
 };
 
 /**

@@ -5,11 +5,19 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { because, type Clauses, named } from '../../../../base/domain/actions/approval-case.ts';
+import {
+  because,
+  type Clause,
+  type Clauses,
+  named,
+} from '../../../../base/domain/actions/approval-case.ts';
 import { HPA, isRoute } from '../../../../base/domain/cluster/restorable-kinds.ts';
+import { isDuring } from '../../../../base/domain/diagnosis/deploy.ts';
+import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { backendsOf } from '../../../../kubernetes/objects/route-backends.ts';
 import { nameList } from '../../../safety/object-names.ts';
+import type { ActionFacts } from '../../execute/action.ts';
 import { isInternalService } from './adapters.ts';
 import { isLastApplied, type ObjectEdit, withValues } from './edits.ts';
 
@@ -106,9 +114,12 @@ const ofRoute = (kind: string, { now, after }: Versions): Exposure => {
 };
 
 const ofService = ({ fields }: ObjectEdit, { now, after }: Versions): Exposure => {
+  // Going back from a wrong selector or port lets nobody else in, unless there are more ports afterwards.
+  const addsPort = listAt(after, 'spec', 'ports').length > listAt(now, 'spec', 'ports').length;
+  const harmless = addsPort ? ['selector'] : ['selector', 'ports'];
   const changed = new Set(
-    fields.flatMap(({ path: [part, field] }) =>
-      part === 'spec' && field !== 'selector' ? `spec.${field}` : [],
+    fields.flatMap(({ path: [part, field = ''] }) =>
+      part === 'spec' && !harmless.includes(field) ? `spec.${field}` : [],
     ),
   );
   const isExternal = !isInternalService(after);
@@ -152,6 +163,21 @@ export const exposureWarnings = (edit: ObjectEdit, live: unknown): Clauses => {
     because('OpensAccess', opens && `this opens access: ${kind} ${name} ${opens}`),
     because('OpensAccess', mayOpen && `this may loosen access: ${kind} ${name} ${mayOpen}`),
   ];
+};
+
+/** Warns of the routes that the approver's `helm` takes back, and that cannot be compared with a healthy version. */
+export const unknownExposure = ({ revert, deploy }: ActionFacts): Clause | null => {
+  const span = revert?.helm && revert.deploy;
+  if (!span) return null;
+  const names = (deploy?.changes ?? [])
+    .filter((each) => each.kind === 'Route' && isDuring(each, span))
+    .filter(({ object }) => revert.edits.every((edit) => keyOf(edit.object) !== keyOf(object)))
+    .map(({ object }) => `${object.kind} ${object.name}`);
+  return because(
+    'OpensAccess',
+    names.length > 0 &&
+      `this may loosen access: ${nameList([...new Set(names)])} goes back too, so check it in the preview`,
+  );
 };
 
 /** Matches the fields that a waived revert may write without approval. */

@@ -81,6 +81,13 @@ it.each<[string, object, object, string[]]>([
   expect(present(settingsWarnings(edit, { spec })).map(({ reason }) => reason)).toEqual(reasons);
 });
 
+it('does not warn of a wrong port of an external Service', () => {
+  const live = service({ ...outside, ports: [{ port: 81 }] });
+  expect(present(exposureWarnings(editBetween('Service', service(outside), live), live))).toEqual(
+    [],
+  );
+});
+
 it("shows a route's backend in the table, and hides its headers", async () => {
   const rule = (name: string, value: string) =>
     httpRoute({ backendRefs: [{ name }], matches: [{ headers: header(value) }] });
