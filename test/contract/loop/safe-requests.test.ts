@@ -78,15 +78,9 @@ describe('a deploy with a bad setting', () => {
   it('and a new image is left to Helm, with no healthy version', async () => {
     const options = { hasWorker: true, revert: { healthyFor: '1h' } };
     const stage = await upgrade(await chart(options), 'web:2');
-    expect(phasesOf(stage)).toEqual([]);
-    expect(stage.incident).toMatchObject({
-      reason: 'NoWayBack',
-      manualStep: { command: ROLLBACK },
-    });
-    expect(commandsOf(stage)).toEqual([ROLLBACK]);
-    expect(stage.incident.diagnosis.advice).toContain(ROLLBACK);
+    expect(stage.records.map(({ spec }) => spec.revert.helm.release)).toEqual(['shop']);
     stage.kill();
-    expect(phasesOf(await stage.run(60))).toEqual([]);
+    expect([phasesOf(await stage.run(60)), stage.changed]).toEqual([['AwaitingApproval'], []]);
   });
 
   it.each([

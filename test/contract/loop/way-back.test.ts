@@ -175,7 +175,7 @@ describe('Ready pods that have to stop first', () => {
     [
       'half of them work, and `revert` is enabled',
       { fault: some, actions: [BACK, undo()] },
-      ['undo Approve', 'web:1'],
+      ['back Approve', 'web:1'],
     ],
   ])('if %s', async (_, options, expected) => {
     const { stage, deploy, outcome } = await serving({

@@ -38,6 +38,7 @@ import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { configMapsOf } from '../../../../kubernetes/objects/configuration.ts';
+import { GIT_MANAGERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { addressedBy, needsOf } from '../../diagnose/changes/addresses.ts';
 import type { ChangeContext } from '../../plan/remedy.ts';
 import { ROUNDING_MS } from '../undo/timestamps.ts';
@@ -191,6 +192,8 @@ export class Scope {
     const edits = this.changes.filter((each) => this.mayMatter(each));
     return (
       edits.length > 0 &&
+      // Under Git, the history goes back by one release only.
+      (edits.length === 1 || !edits.some(({ manager }) => GIT_MANAGERS.has(manager))) &&
       edits.every((each) => isRelease(each) && this.uses(this.first, each)) &&
       objects.every(
         ({ kinds, keptPaths, mayBePruned }) =>
