@@ -78,7 +78,7 @@ describe('a deploy with a bad setting', () => {
   it('and a new image is left to Helm, with no healthy version', async () => {
     const options = { hasWorker: true, revert: { healthyFor: '1h' } };
     const stage = await upgrade(await chart(options), 'web:2');
-    expect(stage.records.map(({ spec }) => spec.revert.helm.release)).toEqual(['shop']);
+    expect(stage.records.map(({ spec }) => spec.revert.helm.release)).toEqual(['store']);
     stage.kill();
     expect([phasesOf(await stage.run(60)), stage.changed]).toEqual([['AwaitingApproval'], []]);
   });

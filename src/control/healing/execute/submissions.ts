@@ -239,7 +239,7 @@ export class Submissions {
     // Why the whole deploy cannot be reverted says more than why a part of it cannot be rolled back.
     if (reason === 'NoWayBack') return true;
     // A doubt about the later plan must not hide the revert's pull request either.
-    if (reason === 'NotConfident') return isLeftToGit;
+    if (reason === 'NotConfident' || reason === 'NotCorroborated') return isLeftToGit;
     // The later plan is left to Git. If a revert is planned too, its refusal covers the whole deploy.
     return reason === 'OwnedByGit' && this.#parts.refusals.reverts.get(plan.incident) !== undefined;
   }

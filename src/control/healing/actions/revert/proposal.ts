@@ -5,7 +5,7 @@
  */
 
 import type { IncidentChange } from '../../../../api/incident-changes.ts';
-import { because, present } from '../../../../base/domain/actions/approval-case.ts';
+import { because, type Clauses, present } from '../../../../base/domain/actions/approval-case.ts';
 import type { WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
 import {
   type ChangedObject,
@@ -271,104 +271,59 @@ const isUndoable = ({ suspect: { change }, suspected }: Scope): boolean =>
   isRestorable(change.object.kind) ||
   (['Secret', 'Release', 'Settings'].includes(change.kind) && isDeployTool(suspected.manager));
 
-/**
- * Builds the proposal for our patches, or else for the approver's `helm`, or else one with a refusal. Returns
- * `undefined` if an undo is beside the point: no possible cause would go back, or someone has changed a suspect again.
- * @param rows the suspects of the Incident
- */
-export const proposalFor = (
-  scope: Scope,
-  rows: readonly IncidentChange[],
-  nowMs: UnixMs,
-): RevertProposal | undefined => {
-  if (!isUndoable(scope)) return undefined;
-  const decisions = decisionsIn(scope);
-  const causes = scope.changes.filter((each) => changesBehaviour(scope, each));
-  if (causes.length === 0 || decisions.some(({ isOutdated }) => isOutdated)) return undefined;
+/** What a proposal is built from, whoever writes. */
+interface Draft {
+  readonly scope: Scope;
+  /** The suspects of the Incident. */
+  readonly rows: readonly IncidentChange[];
+  readonly decisions: readonly RevertDecision[];
+  readonly workloads: readonly WorkloadFacts[];
+  readonly objects: readonly ChangedObject[];
+}
 
-  // Select the workloads that take part, and the objects to restore.
-  const restorable = decisions.flatMap(({ changed }) => changed ?? []);
-  const workloads = [...scope.workloads].filter((each) => takesPart(scope, each, restorable));
-  const objects = restorable.filter(
-    (each) => !each.checksums || workloads.some((one) => changesWorkload(each, one)),
-  );
-  const restoredKeys = new Set(objects.map(({ object }) => keyOf(object)));
-  // Each further workload counts as a write too, since it may be restarted.
-  const writeCount = new Set([...restoredKeys, ...workloads.slice(1).map(({ ref }) => keyOf(ref))])
-    .size;
-  const tooMany =
-    writeCount > MAX_REVERTED &&
-    `${writeCount} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`;
-  const gaps: readonly RevertDecision[] = [deletedWorkload(scope, workloads), ...decisions];
-  const whyNotByPatches = tooMany || gaps.find((each) => each.refusal)?.refusal;
-  // Nothing that could be the cause would go back, as when it has been restored already. That is not worth a refusal.
-  if (!whyNotByPatches && !causes.some(({ object }) => restoredKeys.has(keyOf(object))))
-    return undefined;
+const keysOf = (all: readonly Pick<ChangedObject, 'object'>[]): ReadonlySet<string> =>
+  new Set(all.map(({ object }) => keyOf(object)));
 
-  const texts = describeDeploy(scope);
-  const refused = (refusal: string) => ({ ...texts, objects: [], doubts: [], refusal });
-  // This refusal comes first, because the others advise undoing the deploy by hand, which would break the dependents.
-  const dependents = refusalForDependents(scope, scope.changes, nowMs);
-  if (dependents) return { ...refused(dependents.refusal), ...dependents };
-  const obstacle = obstacleIn(scope, workloads);
-  if (obstacle !== undefined) return refused(obstacle);
+const refused = (scope: Scope, why: Pick<RevertProposal, 'refusal'>): RevertProposal => ({
+  ...describeDeploy(scope),
+  objects: [],
+  doubts: [],
+  ...why,
+});
 
-  // What both writers have in common.
-  const warnings = decisions.flatMap(({ doubts = [] }) => present(doubts));
-  const intended = because('MayBeIntended', withdrawnPages(scope));
-  const proposal = {
-    ...texts,
-    objects: tooMany ? [] : inOrder(scope, objects),
-    workloads: (tooMany ? [scope.first] : workloads).map(({ ref }) => keyOf(ref)),
-    ...workersAmong(scope, workloads),
-    failing: failingIn(scope),
-    suspects: rows.map(keyOf),
-  };
+const proposed = ({ scope, rows, workloads, objects }: Draft, doubts: Clauses): RevertProposal => ({
+  ...describeDeploy(scope),
+  objects: inOrder(scope, objects),
+  workloads: workloads.slice(0, MAX_REVERTED).map(({ ref }) => keyOf(ref)),
+  ...workersAmong(scope, workloads),
+  failing: failingIn(scope),
+  suspects: rows.map(keyOf),
+  doubts: present([because('MayBeIntended', withdrawnPages(scope)), ...doubts]),
+});
 
-  if (whyNotByPatches) {
-    const deployedKeys = new Set(scope.deployed.map(({ object }) => keyOf(object)));
-    const doubts = present([
-      intended,
-      ...warnings.filter(({ reason }) => reason !== 'PartialUndo'),
-      ...otherCauses(rows, deployedKeys),
-    ]);
-    const unrestorable = scope.deployed
-      .map(({ object }) => object)
-      .filter((object) => gaps.some((each) => each.unrestorable === keyOf(object)));
-    // Helm takes back only its own writes, and nothing that has been changed again since.
-    const isHelmEnough =
-      gaps.every((each) => !each.refusal || deployedKeys.has(each.unrestorable ?? '')) &&
-      causes.every((each) => scope.isDeployed(each));
-    const byHelm =
-      isHelmEnough && throughHelm({ ...proposal, doubts }, scope.deployed, unrestorable);
-    if (!byHelm) return refused(whyNotByPatches);
-    const ofRelease = refusalForDependents(scope, scope.deployed, nowMs);
-    if (ofRelease) return { ...refused(ofRelease.refusal), ...ofRelease };
-    const objection = obstacleForHelm(scope, proposal.objects);
-    return objection ? refused(`${whyNotByPatches}, and ${objection}`) : byHelm;
-  }
-
+const byPatches = (draft: Draft): RevertProposal => {
+  const { scope, rows, decisions, workloads, objects } = draft;
+  const restored = keysOf(objects);
   const left = scope.deployed.filter(
-    (each) => scope.mayMatter(each) && !restoredKeys.has(keyOf(each.object)),
+    (each) => scope.mayMatter(each) && !restored.has(keyOf(each.object)),
   );
+  const proposal = proposed(draft, [
+    because(
+      'PartialUndo',
+      left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,
+    ),
+    ...decisions.flatMap(({ doubts = [] }) => doubts),
+    ...otherCauses(rows, restored),
+    ...objects.map((each) => because('PartialUndo', otherReaders(scope, each, workloads))),
+  ]);
   const secrets = usesOf(workloads.flatMap((each) => scope.podsOf(each))).flatMap(
     ({ kind, name }) => (kind === 'Secret' ? name : []),
   );
   // kube-state-metrics shows the revisions of Helm and the changes of Secrets alike.
-  const maySecretsHaveChanged = texts.deploy && !scope.suspected.helm && secrets.length > 0;
+  const maySecretsHaveChanged = proposal.deploy && !scope.suspected.helm && secrets.length > 0;
   return {
     ...proposal,
     ...(isNamedByKubernetes(scope) && { isNamedByKubernetes: true as const }),
-    doubts: present([
-      intended,
-      because(
-        'PartialUndo',
-        left.length > 0 && `it leaves ${nameList(left.map(nameOf))}, which the same deploy changed`,
-      ),
-      ...warnings,
-      ...otherCauses(rows, restoredKeys),
-      ...objects.map((each) => because('PartialUndo', otherReaders(scope, each, workloads))),
-    ]),
     notes: [
       objects.filter((each) => !each.checksums && !each.mayBePruned).length > 1 &&
         'the changes that were sound go back too',
@@ -376,4 +331,67 @@ export const proposalFor = (
         `Secret ${nameList(secrets)} may have changed too, and is neither read nor restored`,
     ].filter((each) => typeof each === 'string'),
   };
+};
+
+/** @param why what keeps our patches from restoring the revision, which is the refusal if Helm cannot either */
+const byHelm = (draft: Draft, why: string, nowMs: UnixMs): RevertProposal => {
+  const { scope, rows, decisions, objects } = draft;
+  const deployed = keysOf(scope.deployed);
+  const warnings = decisions.flatMap(({ doubts = [] }) => present(doubts));
+  const proposal = proposed(draft, [
+    ...warnings.filter(({ reason }) => reason !== 'PartialUndo'),
+    ...otherCauses(rows, deployed),
+  ]);
+  const unrestorable = scope.deployed
+    .map(({ object }) => object)
+    .filter((object) => decisions.some((each) => each.unrestorable === keyOf(object)));
+  // Helm takes back only its own writes, and nothing that has been changed again since.
+  const isEnough =
+    decisions.every((each) => !each.refusal || deployed.has(each.unrestorable ?? '')) &&
+    scope.changes.every((each) => scope.isDeployed(each) || !changesBehaviour(scope, each));
+  const request = isEnough && throughHelm(proposal, scope.deployed, unrestorable);
+  if (!request) return refused(scope, { refusal: why });
+  const dependents = refusalForDependents(scope, scope.deployed, nowMs);
+  if (dependents) return refused(scope, dependents);
+  const obstacle = obstacleForHelm(scope, objects);
+  return obstacle ? refused(scope, { refusal: `${why}, and ${obstacle}` }) : request;
+};
+
+/**
+ * Builds the proposal for our patches, or else for the approver's `helm`, or else one with a refusal. Returns
+ * `undefined` if an undo is beside the point: no possible cause would go back, or someone has changed a suspect again.
+ */
+export const proposalFor = (
+  scope: Scope,
+  rows: Draft['rows'],
+  nowMs: UnixMs,
+): RevertProposal | undefined => {
+  if (!isUndoable(scope)) return undefined;
+  const ofObjects = decisionsIn(scope);
+  const causes = scope.changes.filter((each) => changesBehaviour(scope, each));
+  if (causes.length === 0 || ofObjects.some(({ isOutdated }) => isOutdated)) return undefined;
+
+  const restorable = ofObjects.flatMap(({ changed }) => changed ?? []);
+  const workloads = [...scope.workloads].filter((each) => takesPart(scope, each, restorable));
+  const objects = restorable.filter(
+    (each) => !each.checksums || workloads.some((one) => changesWorkload(each, one)),
+  );
+  const decisions: readonly RevertDecision[] = [deletedWorkload(scope, workloads), ...ofObjects];
+  const restored = keysOf(objects);
+  const gap = decisions.find((each) => each.refusal)?.refusal;
+  // Nothing that could be the cause would go back, as when it has been restored already. That is not worth a refusal.
+  if (!gap && !causes.some(({ object }) => restored.has(keyOf(object)))) return undefined;
+
+  // This refusal comes first, because the others advise undoing the deploy by hand, which would break the dependents.
+  const dependents = refusalForDependents(scope, scope.changes, nowMs);
+  if (dependents) return refused(scope, dependents);
+  const obstacle = obstacleIn(scope, workloads);
+  if (obstacle) return refused(scope, { refusal: obstacle });
+
+  const draft = { scope, rows, decisions, workloads, objects };
+  // Each further workload counts as a write too, since it may be restarted.
+  const { size } = new Set([...restored, ...workloads.slice(1).map(({ ref }) => keyOf(ref))]);
+  if (size <= MAX_REVERTED) return gap ? byHelm(draft, gap, nowMs) : byPatches(draft);
+  const tooMany = `${size} objects would have to go back, and a revert writes at most ${MAX_REVERTED}`;
+  return byHelm({ ...draft, objects: [] }, tooMany, nowMs);
 };

@@ -15,6 +15,7 @@ import { subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { isWarmingUp } from '../../../../base/domain/evidence/warm-up.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
+import { isOpen } from '../../../../kubernetes/objects/healing-action.ts';
 import { planOn } from '../../plan/candidates.ts';
 import type { ChangeContext, PlanInput } from '../../plan/remedy.ts';
 import { forStep } from '../undo/steps.ts';
@@ -96,12 +97,21 @@ const isUndone = ({ context: { state }, suspect: { change }, deploys }: Scope): 
         spec.revert?.fields?.some((each) => keyOf(each) === keyOf(change.object)),
     );
 
+/** Whether Helm is to take the release back already, for the Incident of another workload. */
+const isLeftToHelm = ({ context, first }: Scope, { helm }: RevertProposal): boolean =>
+  helm !== undefined &&
+  context.state
+    .actions(first.ref.namespace)
+    .some((each) => isOpen(each) && each.spec.revert?.helm?.release === helm.release);
+
 /** Returns the plan for one scope, which may be a refusal or have to wait; none if there is nothing to undo. */
 export const revertFor = (problem: PlanInput, step: PlanStep, scope: Scope): readonly Plan[] => {
   const rows = scope.context.suspectRows.filter(({ type }) => type !== 'Flag');
   const revert = proposalFor(scope, rows, problem.nowMs);
   if (revert === undefined || isUndone(scope)) return [];
-  const waitsUntil = awaitedBy(scope, problem, step);
+  const waitsUntil = isLeftToHelm(scope, revert)
+    ? 'the other request for its release has ended'
+    : awaitedBy(scope, problem, step);
   return planFor(problem, step, { ...revert, ...(waitsUntil && { waitsUntil }) }, scope.first);
 };
 

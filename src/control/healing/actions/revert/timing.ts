@@ -8,7 +8,6 @@
  */
 
 import type { PlanStep, PodFacts, WorkloadFacts } from '../../../../base/domain/actions/healing.ts';
-import type { ObservedChange } from '../../../../base/domain/diagnosis/change.ts';
 import { isInverse } from '../../../../base/domain/diagnosis/changes/program-fit.ts';
 import { changesSamePart, isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
 import { JOB_LEAD_MS } from '../../../../base/domain/diagnosis/migration.ts';
@@ -282,16 +281,41 @@ const awaitsVerdict = ({ context, changes }: Scope, { releaseVerdict }: PlanInpu
     changes.some((each) => needsUndo(each) && each.kind !== 'Template')
   );
 
+const OUTLASTS_ROLLOUT = 'it is clear that the symptoms outlast the rollout';
+
+/** The waits that only allow for what a sound rollout may do. */
+const awaitedOfRollout = (
+  scope: Scope,
+  problem: PlanInput,
+  onsetMs: UnixMs,
+): string | undefined => {
+  const { suspect, first } = scope;
+  const { nowMs } = problem;
+  if (awaitsVerdict(scope, problem)) return 'its new pods have shown whether they fail';
+  if (suspect.verdict === 'Certain') return undefined;
+  const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
+  const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
+    isStarting &&
+    facts.createdAtMs < lastDeployMs(scope) + TRANSIENT_MS &&
+    nowMs < (facts.startsUntilMs ?? 0) &&
+    !(first.readyReplicas === 0 && startsBadlyWithoutClaim(facts, nowMs));
+  if (isRelease && scope.podsOf(first).some(isStillStarting))
+    return `the new pods of ${first.ref.name} have had their time to start`;
+  // Any rollout may drop a few requests. Only the time points to a suspect that is `Possible`.
+  const rollsOut = isRelease || scope.releases(first.ref);
+  const isWeak = suspect.verdict === 'Possible' || scope.isOneTemplate();
+  return rollsOut && isWeak && nowMs < onsetMs + TRANSIENT_MS ? OUTLASTS_ROLLOUT : undefined;
+};
+
 /**
  * Returns what has to happen before the undo is submitted, as a clause that follows "not undone before"; `undefined`
  * if nothing has to.
  */
 export const awaitedBy = (scope: Scope, problem: PlanInput, step: PlanStep): string | undefined => {
-  const { context, suspect, first } = scope;
+  const { context, suspect } = scope;
   const { nowMs } = problem;
   const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
   const isCertain = suspect.verdict === 'Certain';
-  const outlastsRollout = 'it is clear that the symptoms outlast the rollout';
   if (awaitsConfigMaps(scope, nowMs)) return 'its ConfigMaps have been read again';
   // A deploy that only repeats undone values cannot be a fix, so there is nothing to wait for.
   if (isRepeat(scope)) return undefined;
@@ -299,20 +323,6 @@ export const awaitedBy = (scope: Scope, problem: PlanInput, step: PlanStep): str
     return 'it is clear that the last deploy has not fixed the fault';
   if (!isCertain && mayBeUndone(scope, nowMs))
     return 'it is clear that the symptoms outlast the revert of its other part';
-  if (!isCertain && mayBeRolloutGap(scope, onsetMs, nowMs)) return outlastsRollout;
-
-  if (asksAtOnce(scope, problem, step)) return undefined;
-  if (awaitsVerdict(scope, problem)) return 'its new pods have shown whether they fail';
-  const isRelease = suspect.change.kind === 'Template' && suspect.change.operation === 'Updated';
-  const isStillStarting = ({ isStarting, facts }: ObservedPod) =>
-    isStarting &&
-    facts.createdAtMs < lastDeployMs(scope) + TRANSIENT_MS &&
-    nowMs < (facts.startsUntilMs ?? 0) &&
-    !(first.readyReplicas === 0 && startsBadlyWithoutClaim(facts, nowMs));
-  if (isRelease && !isCertain && scope.podsOf(first).some(isStillStarting))
-    return `the new pods of ${first.ref.name} have had their time to start`;
-  // Any rollout may drop a few requests. Only the time points to a suspect that is `Possible`.
-  const rollsOut = isRelease || scope.releases(first.ref);
-  const isWeak = suspect.verdict === 'Possible' || (!isCertain && scope.isOneTemplate());
-  return rollsOut && isWeak && nowMs < onsetMs + TRANSIENT_MS ? outlastsRollout : undefined;
+  if (!isCertain && mayBeRolloutGap(scope, onsetMs, nowMs)) return OUTLASTS_ROLLOUT;
+  return asksAtOnce(scope, problem, step) ? undefined : awaitedOfRollout(scope, problem, onsetMs);
 };
