@@ -429,12 +429,12 @@ describe('the ladder', () => {
     expect(world.writes()).toEqual(['deployments stock']);
   });
 
-  it('is climbed step by step, and ends with a person', async () => {
+  it('begins with the undo, which also replaces the pod, and ends with a person', async () => {
     const world = await inCascade({ mode: 'Approve' });
     approveAll(world.server, world.clock);
     world.blame({ podUid: world.subject('stock').pod.uid });
     await world.pass(300);
-    expect(records(world)).toEqual(['restart Failed', 'back Failed']);
+    expect(records(world)).toEqual(['back Failed']);
     expect(incidents(world)).toEqual(['stock Escalated Ineffective']);
   });
 
