@@ -10,7 +10,6 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import { actionOf, type HealingPolicy, isActingMode, MODES } from '../../../api/healing-policy.ts';
 import { isRule } from '../../../api/remediation-rule.ts';
 import {
-  isUndo,
   restoresObjects,
   restoresTemplate,
   traitsOf,
@@ -61,8 +60,8 @@ import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
 import type { ChangeContext, Offer, PlanInput } from './remedy.ts';
 import { concernsOtherSteps, withRules } from './rules.ts';
-import { limitedBySymptoms } from './weak-symptoms.ts';
 import { isOutlasted, isPastUndo } from './trials.ts';
+import { limitedBySymptoms } from './weak-symptoms.ts';
 
 /** The watched policies by uid. */
 export type Policies = ReadonlyMap<string, WatchedPolicy>;

@@ -28,8 +28,8 @@ import {
 import { ownCaseOf, type Update } from '../diagnose/grouping/update.ts';
 import type { LeakState } from '../diagnose/leaks/recovery.ts';
 import type { Assessment } from '../diagnose/model.ts';
-import type { Offer } from '../plan/remedy.ts';
 import { type Refusals, ruleKey, runKey } from '../plan/refusals.ts';
+import type { Offer } from '../plan/remedy.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { alertsStatus } from './alerts.ts';
 import type { CrashLogs } from './crash-logs.ts';

@@ -48,7 +48,6 @@ const restsOnText: Test = (input, { client, subject, proposal }) => {
 
 /** No lead points to the process or its connections, and the fault has a pattern after which a restart seldom helps. */
 const lacksLead: Test = (input, candidate) => {
-  if (!suspectsOwnProcess(input, candidate) && !restsOnText(input, candidate)) return false;
   const error = loggedErrorOf(input, candidate.subject);
   const mayKeepState = error?.classes.some((each) => errorHas(each, 'mayComeFromClientState'));
   const failsCalls = error && originOf(error) === 'Call' && !candidate.proposal.singledOutBy;
@@ -92,6 +91,10 @@ const followsEdit: Test = (input, candidate) => {
 const sharesBug: Test = (input, candidate) =>
   suspectsOwnProcess(input, candidate) && input.pods.length > 1 && hasError(input, 'ProgramBug');
 
+const pointsElsewhere: Test = (input, candidate) =>
+  (suspectsOwnProcess(input, candidate) || restsOnText(input, candidate)) &&
+  lacksLead(input, candidate);
+
 const DOUBTS: readonly { readonly applies: Test; readonly warning: string }[] = [
   { applies: hasFewErrors, warning: 'so few requests fail that the trial may show nothing' },
   { applies: isServerStopped, warning: 'a database outside the cluster refuses connections' },
@@ -100,7 +103,10 @@ const DOUBTS: readonly { readonly applies: Test; readonly warning: string }[] = 
     warning: 'a recent edit may be the cause, and a new pod would get it too',
   },
   { applies: sharesBug, warning: 'all replicas run into one bug, so they share what sets it off' },
-  { applies: lacksLead, warning: 'the failures suggest a callee, a volume or certain requests' },
+  {
+    applies: pointsElsewhere,
+    warning: 'the failures suggest a callee, a volume or certain requests',
+  },
 ];
 
 /** Returns the first doubt about a trial, as a clause for the approver. */
