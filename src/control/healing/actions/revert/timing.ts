@@ -27,7 +27,7 @@ import type { PlanInput } from '../../plan/remedy.ts';
 import { actsOnGuess } from '../undo/steps.ts';
 import { ROUNDING_MS } from '../undo/timestamps.ts';
 import { MIN_CRASHES } from './pods.ts';
-import { changesWorkload, hasNewImage, needsUndo, type Scope, showsInRequests } from './scope.ts';
+import { changesWorkload, hasNewImage, type Scope, showsInRequests } from './scope.ts';
 
 /** After this time, a ConfigMap that cannot be read again is no longer waited for. */
 const REREAD_MS = 90_000;
@@ -274,11 +274,11 @@ const awaitsConfigMaps = (scope: Scope, nowMs: UnixMs): boolean => {
 };
 
 /** Whether the verdict on the release is worth waiting for. If requests fail after more than a release, it is not. */
-const awaitsVerdict = ({ context, changes }: Scope, { releaseVerdict }: PlanInput): boolean =>
+const awaitsVerdict = (scope: Scope, { releaseVerdict }: PlanInput): boolean =>
   releaseVerdict === 'Pending' &&
   !(
-    context.symptoms.some(({ detector }) => detector === 'ErrorRate') &&
-    changes.some((each) => needsUndo(each) && each.kind !== 'Template')
+    scope.context.symptoms.some(({ detector }) => detector === 'ErrorRate') &&
+    scope.changes.some((each) => scope.mayMatter(each) && each.kind !== 'Template')
   );
 
 const OUTLASTS_ROLLOUT = 'it is clear that the symptoms outlast the rollout';
