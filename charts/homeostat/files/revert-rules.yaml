@@ -28,6 +28,18 @@
   resources: [rollouts/status]
   verbs: [patch]
 # The revert action.
+- apiGroups: [autoscaling]
+  resources: [horizontalpodautoscalers]
+  verbs: [get, patch]
+# The revert action.
+- apiGroups: [gateway.networking.k8s.io]
+  resources: [httproutes]
+  verbs: [get, create, patch]
+# The revert action.
 - apiGroups: [homeostat.dev]
   resources: [incidents]
   verbs: [get]
+# The revert action.
+- apiGroups: [networking.k8s.io]
+  resources: [ingresses]
+  verbs: [get, create, patch]

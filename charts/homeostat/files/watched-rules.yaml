@@ -71,10 +71,10 @@
 - apiGroups: [argoproj.io]
   resources: [rollouts]
   verbs: [get, list, watch]
-# Faults of the platform. The autoscale action raises their minimum. Objects that InvariantSpecs bind; read only for those.
+# What changed before an Incident. Faults of the platform. The autoscale action raises their minimum. Objects that InvariantSpecs bind; read only for those.
 - apiGroups: [autoscaling]
   resources: [horizontalpodautoscalers]
-  verbs: [get, list, patch]
+  verbs: [get, list, watch, patch]
 # The condition Verified of a policy: whether a VPA conflicts with it or with an HPA.
 - apiGroups: [autoscaling.k8s.io]
   resources: [verticalpodautoscalers]
@@ -191,10 +191,10 @@
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [list, watch]
-# Faults of the platform. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
+# What changed before an Incident. Faults of the platform. Read live before each decision. Objects that InvariantSpecs bind; read only for those.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
-  verbs: [get, list]
+  verbs: [get, list, watch]
 # Which commit a bad release came from, and whether Argo CD leaves the replicas to others.
 - apiGroups: [source.toolkit.fluxcd.io]
   resources: [gitrepositories]

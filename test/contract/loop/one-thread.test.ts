@@ -28,7 +28,7 @@ const play = async (line: string, delay = 0) => {
   const { cluster, clock } = stage;
   const startMs = clock.wallMs();
   stage.crashes = (spec) => spec.containers[0].args !== undefined;
-  cluster.edit('db', { strategy: { type: 'Recreate' } }, 'helm');
+  cluster.edit('db', { strategy: { type: 'Recreate' } } as Json, 'helm');
   release('db');
   faults['web'] = (pod) => {
     const isDown = !cluster.podsOf('db').some(({ isEndpoint }) => isEndpoint);

@@ -33,7 +33,7 @@ interface Route {
   readonly port: number;
   /** The status with which a middleware responds. */
   readonly denial?: number;
-  readonly usesTls: boolean;
+  readonly usesTls?: boolean;
 }
 
 interface Response {

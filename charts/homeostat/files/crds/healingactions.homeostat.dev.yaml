@@ -573,6 +573,9 @@ spec:
                             - Rollout
                             - ConfigMap
                             - Service
+                            - Ingress
+                            - HTTPRoute
+                            - HorizontalPodAutoscaler
                           description: Application for Argo CD; the kind of the restored object for Flux.
                         namespace:
                           type: string
@@ -641,6 +644,9 @@ spec:
                                   - Rollout
                                   - ConfigMap
                                   - Service
+                                  - Ingress
+                                  - HTTPRoute
+                                  - HorizontalPodAutoscaler
                                 description: Application for Argo CD; the kind of the restored object for Flux.
                               namespace:
                                 type: string
@@ -752,6 +758,51 @@ spec:
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       description: The earlier revert, after which more requests failed, that this one takes back.
+                    helm:
+                      type: object
+                      properties:
+                        release:
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          description: Name of the release, in the same namespace.
+                        badRevision:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          description: The revision that is undone, if known.
+                        healthyRevision:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          description: The revision to return to, if known.
+                        healthyBefore:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: The healthy revision is the last one from before this time.
+                        deployedAt:
+                          type: string
+                          maxLength: 40
+                          pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                          format: date-time
+                          description: When the revision that is undone last changed an object.
+                        unrestorable:
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 317
+                          maxItems: 16
+                          x-kubernetes-list-type: atomic
+                          description: What the release has changed and the operator cannot restore, as `Kind/name`.
+                      required:
+                        - release
+                        - healthyBefore
+                        - deployedAt
+                        - unrestorable
+                      description: Set if `kubectl homeostat approve` rolls a Helm release back, with the approver's own `helm`. The operator then only replaces pods.
                     objects:
                       type: array
                       items:
@@ -770,6 +821,9 @@ spec:
                               - apps
                               - argoproj.io
                               - batch
+                              - autoscaling
+                              - networking.k8s.io
+                              - gateway.networking.k8s.io
                             description: Its API group; empty for the core group.
                           resource:
                             type: string
@@ -781,6 +835,9 @@ spec:
                               - daemonsets
                               - rollouts
                               - jobs
+                              - horizontalpodautoscalers
+                              - ingresses
+                              - httproutes
                             description: Its resource.
                           name:
                             type: string
@@ -891,6 +948,10 @@ spec:
                       type: string
                       maxLength: 63
                       description: Class of a logged error that a new pod is unlikely to end.
+                    warning:
+                      type: string
+                      maxLength: 256
+                      description: Why the remedy is unlikely to help.
                     suspicion:
                       type: string
                       maxLength: 63

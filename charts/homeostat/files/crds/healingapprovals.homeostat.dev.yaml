@@ -110,6 +110,9 @@ spec:
                           - apps
                           - argoproj.io
                           - batch
+                          - autoscaling
+                          - networking.k8s.io
+                          - gateway.networking.k8s.io
                         description: Its API group; empty for the core group.
                       resource:
                         type: string
@@ -121,6 +124,9 @@ spec:
                           - daemonsets
                           - rollouts
                           - jobs
+                          - horizontalpodautoscalers
+                          - ingresses
+                          - httproutes
                         description: Its resource.
                       name:
                         type: string
@@ -136,6 +142,30 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   description: "To approve a revert: its `spec.revert.objects`; for a runbook, the creation of its Job. You must be allowed to write each of them yourself."
+                helm:
+                  type: object
+                  properties:
+                    revision:
+                      type: integer
+                      format: int32
+                      minimum: 1
+                      description: The revision that was previewed.
+                    approval:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: "In a report: the HealingApproval that the plugin created before."
+                    outcome:
+                      type: string
+                      enum:
+                        - Done
+                        - Failed
+                        - NotRun
+                      description: "In a report: how `helm rollback` ended. NotRun withdraws that approval."
+                  required:
+                    - revision
+                  description: Set by `kubectl homeostat approve` for a request with `spec.revert.helm`, which no other approval decides. The plugin then runs `helm`, and reports on that in a second HealingApproval.
                 decision:
                   type: string
                   enum:

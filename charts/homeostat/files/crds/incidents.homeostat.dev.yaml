@@ -366,7 +366,7 @@ spec:
                         description: "Firing lasts until the detector has seen the problem end. Unknown: it has no data."
                       down:
                         type: boolean
-                        description: When it last fired, the workload had no Ready replica or Service endpoint.
+                        description: When it last fired, the workload had no Ready replica or Service endpoint, or a route had no good response.
                       lastTransitionTime:
                         type: string
                         maxLength: 40
@@ -1589,11 +1589,11 @@ spec:
                       type:
                         type: string
                         maxLength: 63
-                        description: Template, Replicas, ConfigMap, Flag, Service, Route, NetworkPolicy, Quota, Node; or Secret, which is not read, and is only one to check.
+                        description: Template, Replicas, ConfigMap, Flag, Service, Route, NetworkPolicy, Quota, Node, Autoscaler, Settings, Secret, Release. A Secret without `operation` was not seen to change, and is only one to check.
                       kind:
                         type: string
                         maxLength: 63
-                        description: Kind of the object, or FeatureFlag.
+                        description: Kind of the object, FeatureFlag, or Helm for a release.
                       name:
                         type: string
                         maxLength: 253
@@ -1676,6 +1676,23 @@ spec:
                         - namespace
                         - name
                       description: What was deployed, according to the labels and annotations of the objects.
+                    helm:
+                      type: object
+                      properties:
+                        from:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          description: The revision before it.
+                        to:
+                          type: integer
+                          format: int32
+                          minimum: 1
+                          description: The revision that it made.
+                      required:
+                        - from
+                        - to
+                      description: The revisions of its Helm release, if kube-state-metrics shows them.
                     time:
                       type: string
                       maxLength: 40
