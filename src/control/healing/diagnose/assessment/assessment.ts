@@ -17,7 +17,6 @@ import {
   withoutCoincidences,
   withUnlogged,
 } from '../changes/leads.ts';
-import { isNewConfigMap } from '../changes/rows.ts';
 import type { Weighing } from '../changes/weighing.ts';
 import { isFinding } from '../faults/cases.ts';
 import type { Update } from '../grouping/update.ts';
@@ -173,12 +172,11 @@ export const assessmentOf = (
   stage: Stage,
 ): Assessment => {
   const { reportedCause, leads, decision } = findings;
-  const verdicts = verdictsOnLeads(leads, weighing?.weighed ?? []);
   return {
     ...findings,
     stage,
     doubt: doubtOf(reportedCause, weighing),
-    suspects: verdicts.filter((each) => !isNewConfigMap(each)),
+    suspects: verdictsOnLeads(leads, weighing?.weighed ?? []),
     releaseVerdict: releaseVerdictOf(reportedCause, weighing),
     weighing,
     // Without the shortage `Probe`, the planner does not propose to relax the probe.

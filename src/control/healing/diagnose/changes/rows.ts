@@ -39,10 +39,6 @@ export const suspectRowOf: typeof rowOf = (suspect, untilMs) => {
   return { ...rowOf(suspect, untilMs), ...(showsCommand && { undoCommand }), suspect: true };
 };
 
-/** A new ConfigMap is listed as a suspect only with the release that refers to it, and has no undo of its own. */
-export const isNewConfigMap = ({ change }: Candidate): boolean =>
-  change.kind === 'ConfigMap' && change.operation === 'Created';
-
 /** The row for a release that the pods show, but that the change log does not have. */
 export const unloggedReleaseRow = ({ workload: { kind, name } }: Involved): IncidentChange => ({
   type: 'Template',

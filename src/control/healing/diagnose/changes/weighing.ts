@@ -11,7 +11,6 @@ import type { Dependent } from '../../../../base/domain/actions/revert.ts';
 import { isPlainRestart } from '../../../../base/domain/diagnosis/change.ts';
 import { competes } from '../../../../base/domain/diagnosis/changes/call-fit.ts';
 import type { FaultFacts } from '../../../../base/domain/diagnosis/changes/facts.ts';
-import { touches } from '../../../../base/domain/diagnosis/changes/outage-fit.ts';
 import {
   AFTER_MS,
   BEFORE_MS,
@@ -26,7 +25,6 @@ import {
   type WeighedChange,
 } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import {
-  DEPLOY_MS,
   deploysIn,
   isSameDeployer,
   type ServingHistory,
@@ -38,14 +36,7 @@ import type { Deployed } from './deploy.ts';
 import type { Observed } from './fault.ts';
 import { hasBackend, type Involved } from './involved.ts';
 import { type ChangeLead, unloggedLead } from './leads.ts';
-import {
-  isNewConfigMap,
-  mergeRows,
-  recentRows,
-  secretRows,
-  suspectRowOf,
-  unloggedReleaseRow,
-} from './rows.ts';
+import { mergeRows, recentRows, secretRows, suspectRowOf, unloggedReleaseRow } from './rows.ts';
 import { type SecretsToCheck, secretsToCheck } from './secrets.ts';
 
 export interface Weighing {
@@ -99,33 +90,17 @@ const weighCandidates = (
 };
 
 /**
- * Finds the ConfigMaps that came with a template. With a hash in its name, a changed ConfigMap is a new object, and
- * the template only refers to it.
- */
-const newConfigMapsOf = ({ change, workload }: WeighedChange, weighed: readonly WeighedChange[]) =>
-  change.kind === 'Template' && touches(change, /\.env|volumes/)
-    ? weighed.filter(
-        (each) =>
-          isNewConfigMap(each) &&
-          each.check === 'OnlyTime' &&
-          each.workload.name === workload.name &&
-          Math.abs(each.change.atMs - change.atMs) <= DEPLOY_MS.slow,
-      )
-    : [];
-
-/**
  * Lists what the Incident shows first: the suspect changes, and the Secrets to check.
  * @param unloggedRelease the cause, if it has a suspect release that the change log lacks
  */
 const changeLeadsOf = (
-  { fault, weighed, suspects }: Pick<Weighing, 'fault' | 'weighed' | 'suspects'>,
+  { fault, suspects }: Pick<Weighing, 'fault' | 'suspects'>,
   unloggedRelease: Involved | undefined,
   secrets: SecretsToCheck | undefined,
 ): readonly ChangeLead[] => {
   const leads: ChangeLead[] = [];
   if (unloggedRelease) leads.push(unloggedLead(unloggedReleaseRow(unloggedRelease)));
-  const newConfigMaps = suspects.flatMap((suspect) => newConfigMapsOf(suspect, weighed));
-  for (const suspect of [...suspects, ...newConfigMaps])
+  for (const suspect of suspects)
     leads.push({ change: suspect.change, row: suspectRowOf(suspect, fault.untilMs) });
   const isNoSuspect = ({ kind, name }: IncidentChange): boolean =>
     suspects.every(({ change: { object } }) => object.kind !== kind || object.name !== name);
@@ -163,7 +138,7 @@ const weighOnce = (
     template: suspects.every(isVague) ? template : undefined,
   });
 
-  const leads = changeLeadsOf({ fault, weighed, suspects }, unloggedRelease, secrets);
+  const leads = changeLeadsOf({ fault, suspects }, unloggedRelease, secrets);
   const leadRows = leads.map(({ row }) => row);
   const rows = mergeRows(leadRows, recentRows(weighed, fault));
   const unknown = involved
