@@ -24,8 +24,8 @@ import {
 } from './call-fit.ts';
 import type { Candidate, ChangeCheckInput, FaultFacts } from './facts.ts';
 import { addedReplicas } from './outage-fit.ts';
-import { isInverse, isSetting, mayMisdial, mayRedirect } from './program-fit.ts';
-import { AFTER_MS, BEFORE_MS, beganWithPods, isAfterOnset } from './timing.ts';
+import { isSetting, mayMisdial, mayRedirect } from './program-fit.ts';
+import { AFTER_MS, beganWithPods, isAfterOnset } from './timing.ts';
 
 /** Every deploy may write its version, commit or time into the labels and annotations of all its objects. */
 const STAMP =
@@ -53,22 +53,11 @@ const hasEffect = (change: WorkloadChange, all: readonly Candidate[]): boolean =
   // The weights that Argo Rollouts sets are part of a release.
   if (['Flag', 'Node', 'Quota'].includes(kind) || manager === 'rollouts-controller') return false;
   if (kind === 'Replicas') return isRemoval(change) || isScaledDownOnPurpose(change, all);
-  // A stamp on a pod template still replaces the pods.
-  if (kind !== 'Template' && isOnlyStamped(change)) return false;
+  // A rollback returns to what has worked. A stamp on a pod template still replaces the pods.
+  if (kind === 'Template' ? change.isUndo : isOnlyStamped(change)) return false;
   // A new object takes nothing away, unless its purpose is to restrict pods.
   return (isEdit(change) || kind === 'NetworkPolicy') && !isRestartOnly(change);
 };
-
-/** A rollback returns to what has worked. Only the fields show one, as both changes may have the same manager. */
-const isRollback = ({ change, all }: ChangeCheckInput): boolean =>
-  change.kind === 'Template' &&
-  all.some(
-    ({ change: earlier }) =>
-      earlier.object.name === change.object.name &&
-      earlier.atMs < change.atMs &&
-      earlier.atMs >= change.atMs - BEFORE_MS.listed &&
-      isInverse(earlier, change),
-  );
 
 /**
  * A Helm revision stands for the objects that are not watched. If it has changed one that is, that change is judged
@@ -144,7 +133,7 @@ const beganAsItTookEffect = (input: ChangeCheckInput): boolean => {
 const mayComeFromCaller = (input: ChangeCheckInput): boolean => {
   const { change, fault } = input;
   if (change.kind === 'NetworkPolicy' || change.kind === 'Route')
-    return mayBeAnywhere(fault) || failsToConnect(fault) || isUnexplained(fault);
+    return failsToConnect(fault) || isUnexplained(fault);
   if (reroutes(change)) return input.role === 'affected' && mayBeAnywhere(fault);
   if (fault.isDown || (fault.outage && !fault.outage.isUnexplained)) return false;
   if (mayMisdial(input)) return true;
@@ -180,7 +169,6 @@ const hasOtherCause = (input: ChangeCheckInput): boolean => {
 
 export const isOfSuspectRevision = (input: ChangeCheckInput): boolean =>
   hasEffect(input.change, input.all) &&
-  !isRollback(input) &&
   !hasVisiblePart(input) &&
   reachesFault(input) &&
   beganAsItTookEffect(input) &&

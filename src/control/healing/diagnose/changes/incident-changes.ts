@@ -9,6 +9,7 @@
 
 import type { Incident } from '../../../../api/incident.ts';
 import type { Versions } from '../../../../base/domain/actions/revert.ts';
+import { isOfRelease } from '../../../../base/domain/diagnosis/deploy.ts';
 import { visibleIn } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
@@ -88,7 +89,7 @@ export class IncidentChanges {
       }));
     await this.#tracker.refresh(findInvolved(), onsetMs, cached?.weighing.suspects);
     // The refresh may have found more callees and changes, so the roles are decided again.
-    const involved = this.#withRelease(this.#withAddresses(findInvolved(), onsetMs));
+    const involved = this.#withLinks(findInvolved(), onsetMs);
     const weighing = this.#withDependents(namespace, weighingOf(state, observed, involved, fault));
     this.#cache.set(namespace, uid, { key, atMs: clock.monoMs(), weighing });
     return weighing;
@@ -107,33 +108,24 @@ export class IncidentChanges {
     return { ...weighing, dependents };
   }
 
-  /** Flags the workloads whose Service the settings of the cause name. */
-  #withAddresses(involved: readonly Involved[], onsetMs: number): readonly Involved[] {
-    const cause = involved.find(({ role }) => role === 'cause')?.workload;
-    if (cause === undefined || this.#versions === undefined) return involved;
-    const isAddressed = addressedBy(
-      this.#ports.state,
-      cause.namespace,
-      needsOf(this.#versions, cause, onsetMs),
-    );
-    return involved.map((each) => ({ ...each, isAddressed: isAddressed(each.workload.uid ?? '') }));
-  }
-
-  /** Flags the workloads of the cause's Helm release. A Kustomization or Application may span unrelated programs. */
-  #withRelease(involved: readonly Involved[]): readonly Involved[] {
+  /** Flags the workloads whose Service the settings of the cause name, and those of its Helm release. */
+  #withLinks(involved: readonly Involved[], onsetMs: number): readonly Involved[] {
+    const { state } = this.#ports;
     const cause = involved.find(({ role }) => role === 'cause')?.workload;
     if (cause === undefined) return involved;
-    const releases = new Map(
-      this.#ports.state.changes
-        .consumers(cause.namespace)
-        .flatMap(({ workload, origin }) =>
-          origin?.kind.startsWith('Helm') ? [[keyOf(workload.ref), keyOf(origin)] as const] : [],
-        ),
-    );
-    const release = releases.get(keyOf(cause));
+    const isAddressed =
+      this.#versions &&
+      addressedBy(state, cause.namespace, needsOf(this.#versions, cause, onsetMs));
+    const consumers = state.changes.consumers(cause.namespace);
+    const deployerOf = (ref: Involved['workload']) =>
+      consumers.find(({ workload }) => keyOf(workload.ref) === keyOf(ref)) ?? { origin: undefined };
+    const { origin } = deployerOf(cause);
+    // A Kustomization or Application may span unrelated programs.
+    const release = origin?.kind.startsWith('Helm') ? { manager: '', origin } : undefined;
     return involved.map((each) => ({
       ...each,
-      sharesRelease: release !== undefined && releases.get(keyOf(each.workload)) === release,
+      isAddressed: isAddressed?.(each.workload.uid ?? '') === true,
+      sharesRelease: release !== undefined && isOfRelease(deployerOf(each.workload), release),
     }));
   }
 
