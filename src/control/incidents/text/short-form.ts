@@ -12,13 +12,15 @@
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../api/incident.ts';
+import type { ErrorClass } from '../../../base/domain/diagnosis/fault.ts';
+import { ERROR_TRAITS } from '../../../base/domain/telemetry/logs/error-traits.ts';
 import { briefly, type CauseLine, causeOf, outageSentence } from './cause.ts';
 import { type EvidenceRow, isLeftOver } from './diagnosis.ts';
 import { asShown, causingOutage, type IncidentFacts, isCountedCrash, isLeak } from './facts.ts';
 import { mainImpactText } from './problem.ts';
 import { suspectsRestart } from './release.ts';
 import { type Summary, summaryOf, withSenderDoubt } from './summary.ts';
-import { blamedChange } from './suspect.ts';
+import { blamedChange, changeBehindOwnError } from './suspect.ts';
 import { type Reading, withClockTimes } from './time.ts';
 import { afterTrial, limitName } from './trial.ts';
 import { listText, sentence, sentences } from './words.ts';
@@ -94,6 +96,9 @@ const unknownCause = (status: IncidentStatus): string | undefined => {
   );
 };
 
+const loggedError = ({ errorClass }: { readonly errorClass?: string | undefined } = {}): string =>
+  `The workload logs ${ERROR_TRAITS[errorClass as ErrorClass]?.description ?? 'a new error'}`;
+
 /**
  * Words the cause from a trial, a change or a limit, where one of them says more than the evidence of the diagnosis.
  * This is wording only: it reads the stored status, and no decision reads its result.
@@ -102,6 +107,8 @@ const specificCauseLine = (facts: IncidentFacts): CauseLine | undefined => {
   const { status, actions } = facts;
   const { cause, evidence = [] } = status.diagnosis ?? {};
   const tried = afterTrial(facts)?.cause ?? (actions.at(-1)?.spec.raisedLimit && limitCause(facts));
+  const change = !tried && changeBehindOwnError(status);
+  if (change) return { text: sentences(change, loggedError(cause)), shown: [] };
   if (!tried && (cause?.errorClass || cause?.pod)) return undefined;
   const known = tried ?? blamedChange(status) ?? limitCause(facts);
   if (known) return { text: known, shown: [] };

@@ -34,7 +34,7 @@ import { impactText } from './problem.ts';
 import { suspectsRestart } from './release.ts';
 import { replicationTexts } from './replication.ts';
 import { responseText } from './response.ts';
-import { blamedChange, isWholeDeploy } from './suspect.ts';
+import { blamedChange, changeBehindOwnError, isWholeDeploy } from './suspect.ts';
 import { type Reading, withClockTimes } from './time.ts';
 import { PROGRAM, todoOf } from './todo.ts';
 import { afterTrial } from './trial.ts';
@@ -178,9 +178,10 @@ const correctedLines = (
   if (trial) return { ...trial, cause: `${trial.cause} The diagnosis before the trial: ${detail}` };
   if (suspectsRestart(facts.status))
     return { title: `Problems after a restart of ${diagnosis.cause?.name}` };
-  // Nothing says why the workload fails, so the suspect revision is all that there is to go on.
+  // The suspect revision comes first if nothing, or only the workload's own log, says why the workload fails.
   const { kind = '', errorClass, pod } = diagnosis.cause ?? {};
-  const suspect = isLeftOver(kind) && !errorClass && !pod && blamedChange(facts.status);
+  const isOpen = isLeftOver(kind) && !errorClass && !pod;
+  const suspect = isOpen ? blamedChange(facts.status) : changeBehindOwnError(facts.status);
   if (suspect) return { cause: `${suspect} ${detail} ${confidence}`.trimEnd() };
   if (!isWholeDeploy(facts.status)) return undefined;
   return {

@@ -14,14 +14,16 @@ import { capitalized, listText } from './words.ts';
 
 const MAX_PARTS = 3;
 
+/** A deletion or a changed Secret has no manager, so only the deploy's list of objects shows that it took part. */
 export const isPartOf = (
   deploy: IncidentStatus['deploy'],
-  { manager, time = '' }: IncidentChange,
-): boolean =>
-  deploy !== undefined &&
-  manager === deploy.manager &&
-  time >= deploy.time &&
-  time <= deploy.lastTime;
+  { kind, name, manager, time = '' }: IncidentChange,
+): boolean => {
+  if (deploy === undefined || time < deploy.time) return false;
+  if (manager === undefined)
+    return deploy.objects.some((each) => each.kind === kind && each.name === name);
+  return manager === deploy.manager && time <= deploy.lastTime;
+};
 
 export const isDeployedByHelm = ({ deploy, changes = [] }: Partial<IncidentStatus> = {}): boolean =>
   [deploy, ...changes].some((each) => originKindOf(each?.manager ?? '') === 'Helm');
@@ -113,6 +115,15 @@ export const blamedChange = (status: IncidentStatus): string | undefined => {
     return undefined;
   const text = `${authorOf(status)}: ${listText(partsOf(status), MAX_PARTS)}.`;
   return isBlamed && doubt === undefined ? capitalized(text) : `Possibly ${text}`;
+};
+
+/** Names the suspect change of a workload that logs an error of its own. The error only supports that suspicion. */
+export const changeBehindOwnError = (status: IncidentStatus): string | undefined => {
+  const { check, cause } = status.diagnosis ?? {};
+  if (check !== 'OwnError' || cause === undefined) return undefined;
+  return suspectsIn(status).every(({ workload }) => workload === cause.name)
+    ? blamedChange(status)
+    : undefined;
 };
 
 /**

@@ -252,6 +252,32 @@ it('names the class of an error, and no change that is only a suspect', () => {
   });
 });
 
+it("names the deploy before the error in its workload's own log, also for a Secret", () => {
+  const cause = { name: 'web', kind: 'Code', percent: 70, errorClass: 'BadSetting' };
+  const secret = { kind: 'Secret', name: 'login', operation: 'Updated' };
+  const { summary } = noticeOf(
+    withStatus({
+      diagnosis: { ...diagnosis, cause, check: 'OwnError', doubt: 'only logs show it' },
+      deploy: {
+        ...deploy,
+        origin: { kind: 'Helm', namespace: 'shop', name: 'shop' },
+        objects: [secret],
+      },
+      changes: [
+        {
+          ...secret,
+          type: 'Secret',
+          fields: [],
+          time: deploy!.time,
+          workload: 'web',
+          suspect: true,
+        },
+      ],
+    }),
+  );
+  expect(summary).toMatch(/^Possibly the Helm upgrade of shop: Secret login .* an invalid setting/);
+});
+
 it('adds an error that shows only after the cause was proven, once', () => {
   const held = { ...diagnosis!, evidence: diagnosis!.evidence.slice(1) };
   const error = typedRow('web: GET / fails with "TypeError" 70 % of the time');
