@@ -25,7 +25,7 @@ import {
   isRefusedToCallers,
   subjectKey,
 } from '../../../base/domain/evidence/evidence.ts';
-import { isLoneShift, restsOnResponses } from '../../../base/domain/evidence/outage.ts';
+import { isLoneShift } from '../../../base/domain/evidence/outage.ts';
 import type { IncidentReason } from '../../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import {
@@ -222,11 +222,6 @@ const whyNoStep = (incidentCase: IncidentCase, shown: IncidentDiagnosis | null):
     return open(
       'NoRemedy',
       'this is only a warning, because no change or other clue points to a fault',
-    );
-  if (restsOnResponses(outage) && !outage?.isUnexplained)
-    return open(
-      'NoRemedy',
-      'no action of the policy undoes this change, which may be meant to deny these requests',
     );
   if (outage !== undefined)
     return open('NoRemedy', 'no action of the policy ends this outage, so it needs a manual fix');

@@ -25,8 +25,6 @@ import { ShiftFindings } from './shift-findings.ts';
  */
 const UNSEEN_MS = 3_600_000;
 
-const DENIALS = [401, 403];
-
 type Ports = Pick<HealingPorts, 'state' | 'clock' | 'analysis'>;
 
 interface StopFinding {
@@ -126,7 +124,7 @@ export class StopWatch {
 
   /**
    * Records a finding for a stopped route, if a change or a clue explains the stop. A workload keeps its first
-   * finding, with the two exceptions below.
+   * finding, with the exception below.
    */
   #explain(stop: StoppedRoute, isWatched: (uid: string) => boolean): void {
     const { state } = this.#ports;
@@ -135,10 +133,7 @@ export class StopWatch {
     const known = this.#findings.get(uid)?.finding;
     // ConfigMaps are polled, so an edit is found later than the rollout that came with it. It is then the better cause.
     const isBetter = blame?.change?.kind === 'ConfigMap' && known?.object?.kind !== 'ConfigMap';
-    // A finding with a status may lead to an undo. A 401 or 403 on any route replaces that finding, so that the request
-    // warns of the denial.
-    const isDenied = known?.status !== undefined && DENIALS.includes(stop.status);
-    if (!isWatched(uid) || (known && !isBetter && !isDenied)) return;
+    if (!isWatched(uid) || (known && !isBetter)) return;
     const finding = blame ? findingOf(blame) : this.#findingByClue(stop);
     if (finding) this.#findings.set(uid, { finding, seenMs: stop.seenMs });
   }
