@@ -4,7 +4,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { statesFrom, withPodless } from '../../../src/console/views/workloads.ts';
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
-import { DEPLOYMENTS } from '../../soak/cluster/objects.ts';
+import { DEPLOYMENTS, timestamp } from '../../soak/cluster/objects.ts';
 import {
   GATED,
   IMAGE,
@@ -60,6 +60,18 @@ describe('an outage', () => {
     const { nextStep } = (await stage.run(115)).incidents[0]?.status?.diagnosis ?? {};
     expect(nextStep?.text).toContain(words);
     expect(nextStep?.text).not.toContain('jane');
+  });
+
+  it('does not take a brief loss of readiness for a slow start', async () => {
+    const ago = (seconds: number) => timestamp(stage.clock.wallMs() - 1_000 * seconds);
+    const readyAgo = (seconds: number) => ({
+      status: { conditions: [{ type: 'Ready', status: 'True', lastTransitionTime: ago(seconds) }] },
+    });
+    begin().workload('web', 1);
+    await stage.pod('web-1', { ageS: 300, ...readyAgo(295) }).run(10);
+    await stage.pod('web-1', { ageS: 310, ...readyAgo(0) }).run(10);
+    stage.server.remove(PODS, { namespace: 'shop', name: 'web-1' });
+    expect((await stage.pod('web-2', { ageS: 0 }).run(115)).incidents).toHaveLength(1);
   });
 
   it('is found without the permission to read Events', async () => {

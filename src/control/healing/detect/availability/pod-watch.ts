@@ -49,6 +49,8 @@ interface FailingPod {
 const restartsOf = ({ facts }: ObservedPod): number =>
   facts.containers.reduce((most, { restartCount }) => Math.max(most, restartCount), 0);
 
+const runOf = (pod: ObservedPod): string => `${pod.facts.uid} ${restartsOf(pod)}`;
+
 /** Zero for a pod that is not Ready. */
 const readyForMs = ({ readySinceMs }: ObservedPod, nowMs: UnixMs): number =>
   nowMs - (readySinceMs ?? nowMs);
@@ -76,6 +78,8 @@ export class PodWatch {
   readonly #evictions: Evictions;
   /** By the uid of the pod. */
   #unsettled = new Map<string, Unsettled>();
+  /** How long each pod took to become Ready for the first time, by `runOf`. */
+  readonly #startMs = new Map<string, number>();
   #usualStart: { readonly template: string; readonly ms: number } | undefined;
   #provenPorts: readonly Port[] = [];
 
@@ -96,6 +100,8 @@ export class PodWatch {
       const current = { sinceMs: pod.trouble?.sinceMs ?? nowMs, restarts: restartsOf(pod) };
       this.#unsettled.set(pod.facts.uid, previous.get(pod.facts.uid) ?? current);
     }
+    const runs = new Set(pods.map(runOf));
+    for (const run of this.#startMs.keys()) if (!runs.has(run)) this.#startMs.delete(run);
     // A scan cannot watch restarts happen, so it names the crashing pods itself. A first count of minus infinity makes
     // any restart count look like a crash loop to `isCrashing`.
     for (const [uid, sinceMs] of past?.crashingSinceMs ?? [])
@@ -125,7 +131,13 @@ export class PodWatch {
     const template = newest.facts.templateHash;
     const startTimes = serving
       .filter(({ facts }) => facts.templateHash === template)
-      .map((pod) => (pod.readySinceMs ?? 0) - (startedAtMs(pod) ?? pod.facts.createdAtMs))
+      // A pod that loses its readiness for a moment gets a later `readySinceMs`, which is no slower start.
+      .map((pod) =>
+        this.#startMs.getOrInsert(
+          runOf(pod),
+          (pod.readySinceMs ?? 0) - (startedAtMs(pod) ?? pod.facts.createdAtMs),
+        ),
+      )
       .filter((ms) => ms < LONGEST_START_MS);
     if (startTimes.length > 0)
       this.#usualStart = { template, ms: startTimes.reduce((most, ms) => Math.max(most, ms), 0) };
