@@ -62,7 +62,7 @@ it('restores the workloads that share a setting, and their replicas unless an HP
   expect(['api', 'worker'].map((name) => stage.cluster.workload(name).spec.replicas)).toEqual([
     2, 1,
   ]);
-  for (const risk of ['Deployment blog', 'rotated credential', 'security settings of worker'])
+  for (const risk of ['Deployment blog', 'DB_PASSWORD in ConfigMap', 'securityContext may'])
     expect(stage.records[0].spec.approvalReason).toContain(risk);
   expect(stage.incident.deploy.objects).toHaveLength(4);
   expect(stage.incident.deploy).toMatchObject({

@@ -119,12 +119,8 @@ const doubtsOf = (facts: RevertInput, earlier: string | undefined): readonly Cla
       typeof each === 'string' ? because('PartialUndo', each) : each,
     ),
   );
-  // One warning about security is enough, so that of the proposal replaces those of `risksOf`.
-  const warnsOfSecurity = proposed.some(({ reason }) => reason === 'SecurityControl');
   const all = present([
-    ...risksOf(writer, facts).filter(
-      ({ reason }) => reason !== 'SecurityControl' || !warnsOfSecurity,
-    ),
+    ...risksOf(writer, facts),
     because(
       'ChangeRepeated',
       earlier && `the change came back after HealingAction ${earlier} had reverted it`,

@@ -32,9 +32,6 @@ import { changesWorkload, IN_A_ROW_MS, needsUndo, type Scope } from './scope.ts'
 
 /** Matches the path of a ConfigMap key that may be a credential, such as `data.DB_PASSWORD` or `data.API_KEY`. */
 const CREDENTIAL = /passw|pass$|pwd|secret|token|credential|key$/i;
-/** Matches the fields of a pod template that decide its privileges, its identity, and its access to the node. */
-const SECURITY_FIELD =
-  /\.(securityContext|serviceAccountName|automountServiceAccountToken|host(Network|PID|IPC|Users))$/;
 /**
  * Stands in for a missing healthy version when only checksums go back. The checksums are then removed instead of
  * restored. Either way, the next deploy changes the template and so restarts the pods.
@@ -228,7 +225,7 @@ const earlierEdits = (scope: Scope, changed: ChangedObject, objectChanges: Chang
   return { kept, undone };
 };
 
-/** Decides on a ConfigMap, and warns of credentials and earlier edits that the revert affects. */
+/** Decides on a ConfigMap, and warns of the earlier edits that the revert affects. */
 const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision => {
   const [{ object }] = objectChanges as [ObservedChange];
   const readers = [...scope.workloads].filter((each) =>
@@ -247,11 +244,6 @@ const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision =
   if (!changed.kinds.includes('ConfigMap'))
     return { ...rest, changed: { ...changed, readers: [] } };
   const { kept, undone } = earlierEdits(scope, changed, objectChanges);
-  // If only one field changed, its new value is the fault, so there is no rotation to warn of.
-  const hasSeveralFields = pathsOf(scope.changes.filter(needsUndo)).length > 1;
-  const credentials = hasSeveralFields
-    ? pathsOf(objectChanges).filter((path) => CREDENTIAL.test(path) && !kept.includes(path))
-    : [];
   return {
     ...rest,
     changed: {
@@ -261,11 +253,6 @@ const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision =
     },
     doubts: [
       ...(rest.doubts ?? []),
-      because(
-        'SecurityControl',
-        credentials.length > 0 &&
-          `${nameList(credentials)} may be a rotated credential: check that the previous value is still valid`,
-      ),
       because(
         'PartialUndo',
         undone.length > 0 && `an earlier edit of ${nameList(undone)} is undone too`,
@@ -377,11 +364,6 @@ const decideWorkload = (
       'PartialUndo',
       checksums.unknown.length > 0 &&
         `the checksum of a Secret or an unreadable ConfigMap of ${name} changed too: that is not restored, and may be the cause`,
-    ),
-    because(
-      'SecurityControl',
-      pathsOf(templates).some((path) => SECURITY_FIELD.test(path)) &&
-        `the security settings of ${name} go back too, which may loosen them`,
     ),
     because(
       'PartialUndo',
