@@ -269,11 +269,16 @@ const decideConfigMap = (scope: Scope, objectChanges: Changes): RevertDecision =
 
 /**
  * Whether the replicas go back. A scaling to zero always does. Any other scaling does only if it was part of the
- * deploy, nobody has scaled since, and undoing it neither stops all pods nor may lose volumes.
+ * deploy, nobody has scaled since, and undoing it neither stops all pods nor may lose volumes. Under an autoscaler it
+ * must also be a suspect, which shows that the autoscaler has not corrected it.
  */
-const restoresReplicas = (scope: Scope, scalings: Changes): boolean => {
+const restoresReplicas = (scope: Scope, { ref }: WorkloadFacts, scalings: Changes): boolean => {
   if (scalings.some(needsUndo)) return true;
   if (laterThan(scope, scalings).length > 0) return false;
+  const isAutoscaled = scope.context.state.changes
+    .autoscalers(ref.namespace)
+    .some(({ workload }) => workload === keyOf(ref));
+  if (isAutoscaled && !scalings.some((each) => scope.isSuspect(each))) return false;
   return scalings.every((each) => {
     const startedFromZero = each.fields[0]?.from === '0';
     // A StatefulSet may delete the volumes of the pods that a scale-down removes.
@@ -341,7 +346,7 @@ const decideWorkload = (
     scope.changes.some(
       (each) => each.kind === 'ConfigMap' && needsUndo(each) && scope.uses(workload, each),
     );
-  const restoresScaling = scalings.length > 0 && restoresReplicas(scope, scalings);
+  const restoresScaling = scalings.length > 0 && restoresReplicas(scope, workload, scalings);
   const { changed, ...rest } = decideRestore(
     scope,
     // Scalings and template changes are each restored all together, or not at all.

@@ -5,7 +5,6 @@ import { type Fact, known, unknown } from '../../../../../base/domain/actions/fa
 import type { ChangedObject, RevertProposal } from '../../../../../base/domain/actions/revert.ts';
 import { snapshotOf } from '../../../../../kubernetes/objects/changes/snapshot.ts';
 import { at, listAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import { SCALERS } from '../../../../../kubernetes/objects/replica-owner.ts';
 import {
   bothFacts,
   mapFact,
@@ -18,7 +17,7 @@ import { dependentsOf, isShared } from '../../../diagnose/changes/dependents.ts'
 import type { ActionFacts } from '../../../execute/action.ts';
 import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
 import type { GatherRequest } from '../../../execute/gather/action-facts.ts';
-import { autoscalerOf, isHeld, placeOf } from '../../revert/adapters.ts';
+import { isHeld, placeOf } from '../../revert/adapters.ts';
 import {
   editOf,
   isDeleted,
@@ -39,81 +38,29 @@ const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unkn
   return snapshot === liveSnapshot;
 };
 
-/** Returns whether the Incident suspects the fall of an object's replicas. */
-const isShortOfPods = ({ object }: ChangedObject, incident: unknown): boolean =>
-  listAt(incident, 'status', 'changes').some(
-    (row) =>
-      at(row, 'suspect') === true &&
-      at(row, 'type') === 'Replicas' &&
-      at(row, 'name') === object.name,
-  );
-
-/**
- * Returns the objects whose changed replicas are left to an autoscaler. A suspect fall is undone all the same: the
- * autoscaler has not corrected it, and an undo without it would leave the fault.
- */
-const autoscaledIn = (
-  objects: readonly ChangedObject[],
-  autoscalers: readonly unknown[],
-  incident: unknown,
-): readonly ChangedObject[] =>
-  objects.filter(
-    (each) =>
-      each.replicas !== undefined &&
-      autoscalerOf(each.object, autoscalers) !== undefined &&
-      !isShortOfPods(each, incident),
-  );
-
-/** Returns the edit that restores an object, if it needs one. Replicas that an autoscaler sets, and a held autoscaler, are left alone. */
-const editsFor = (
-  changed: ChangedObject,
-  live: unknown,
-  isAutoscaled: boolean,
-): readonly ObjectEdit[] => {
+/** Returns the edit that restores an object, if it needs one. A held autoscaler is left alone. */
+const editsFor = (changed: ChangedObject, live: unknown): readonly ObjectEdit[] => {
   // The ConfigMap was listed only in case it had been pruned. It still exists, so there is nothing to restore.
   if (changed.mayBePruned && live !== null) return [];
-  if (isHeld(live)) return [];
-  const kinds = changed.kinds.filter((kind) => kind !== 'Replicas' || !isAutoscaled);
-  const edit = editOf({ ...changed, kinds }, live);
-  return isDeleted(edit) || edit.fields.length > 0 ? [edit] : [];
+  const edit = editOf(changed, live);
+  return !isHeld(live) && (isDeleted(edit) || edit.fields.length > 0) ? [edit] : [];
 };
 
 /** Computes the edits of a proposed revert. `live` has the current state of each of its objects, in the same order. */
-const reversalOf = async (
-  ports: ReadPorts,
+const reversalOf = (
   { objects, ...texts }: RevertProposal,
   live: readonly unknown[],
-  incident: unknown,
-): Promise<Fact<Reversal>> => {
+): Fact<Reversal> => {
   if (!objects.every((changed, index) => isAsLogged(changed, live[index])))
     return unknown('the changed objects: they have just changed again');
-  // The HorizontalPodAutoscalers (`SCALERS[0]`) are listed only if the deploy has changed a number of replicas.
-  const scaled = objects.find(({ replicas }) => replicas !== undefined);
-  const autoscalers = scaled
-    ? await readList(ports, { ...SCALERS[0].place, namespace: scaled.object.namespace })
-    : known([], 0, 'the plan');
-  return mapFact(autoscalers, (allAutoscalers) => {
-    const autoscaled = autoscaledIn(objects, allAutoscalers, incident);
-    return {
-      ...texts,
-      doubts: [
-        ...texts.doubts,
-        ...autoscaled.map(({ object }) => ({
-          reason: 'PartialUndo' as const,
-          text: `the replicas of ${object.name} are left to its autoscaler`,
-        })),
-        ...objects
-          .filter((_, index) => isHeld(live[index]))
-          .map(({ object }) => ({
-            reason: 'PartialUndo' as const,
-            text: `${object.kind} ${object.name} stays as it is, because a ReplicaHold has raised its minimum`,
-          })),
-      ],
-      edits: objects.flatMap((changed, index) =>
-        editsFor(changed, live[index], autoscaled.includes(changed)),
-      ),
-    };
-  });
+  const held = objects
+    .filter((_, index) => isHeld(live[index]))
+    .map(({ object }) => ({
+      reason: 'PartialUndo' as const,
+      text: `${object.kind} ${object.name} stays as it is, because a ReplicaHold has raised its minimum`,
+    }));
+  const edits = objects.flatMap((changed, index) => editsFor(changed, live[index]));
+  return known({ ...texts, doubts: [...texts.doubts, ...held], edits }, 0, 'the plan');
 };
 
 /** Adds the facts of a revert's further workloads. A workload that is gone is left out, which ends the request. */
@@ -194,7 +141,7 @@ export const readRevertFacts = async (
   // A recorded revert keeps its stored edits. For a new one they are computed from the live objects.
   const reversalFact = stored
     ? known(stored, 0, 'the Secret')
-    : await reversalOf(ports, plan.revert as RevertProposal, liveObjects, incident);
+    : reversalOf(plan.revert as RevertProposal, liveObjects);
   if (reversalFact.kind === 'unknown') return reversalFact;
   const reversal = reversalFact.value;
   // An object that needs no edit has none, so the live objects are lined up with the edits again.
