@@ -417,35 +417,31 @@ const mayStay = (scope: Scope, change: ObservedChange): boolean => {
 };
 
 /**
- * Adds the ConfigMaps that only the previous template reads. A deploy tool may have deleted ("pruned") them, and the
- * change log would not show that, since it polls only ConfigMaps that are in use. Returns none unless the whole
- * template goes back.
+ * Returns the ConfigMaps that only the previous template of a workload reads. A deploy tool may have deleted ("pruned")
+ * them, and the change log would not show that, since it polls only ConfigMaps that are in use. Returns none unless the
+ * whole template goes back.
  */
-const decidePrunedConfigMaps = (
-  scope: Scope,
-  workload: WorkloadFacts,
-  { kinds, checksums, atMs }: ChangedObject,
-): readonly RevertDecision[] => {
-  if (!kinds.includes('Template') || checksums) return [];
-  return scope.needs(workload).configMaps.flatMap((name): RevertDecision[] => {
+const prunedConfigMaps = (scope: Scope, changed: ChangedObject): readonly ChangedObject[] => {
+  const { kinds, checksums, atMs } = changed;
+  const workload = [...scope.workloads].find((each) => changesWorkload(changed, each));
+  if (workload === undefined || !kinds.includes('Template') || checksums) return [];
+  const inUse = configMapsOf(
+    scope.podsOf(workload).filter(({ facts }) => facts.createdAtMs > atMs - ROUNDING_MS),
+  );
+  return scope.needs(workload).configMaps.flatMap((name): ChangedObject[] => {
     const object = { kind: 'ConfigMap', namespace: workload.ref.namespace, name };
     const healthy = scope.context.versions.before(object, atMs);
-    const isInUse = scope
-      .podsOf(workload)
-      .some(
-        (pod) => pod.facts.createdAtMs > atMs - ROUNDING_MS && configMapsOf([pod]).includes(name),
-      );
-    if (healthy === undefined || isInUse) return [];
+    if (healthy === undefined || inUse.includes(name)) return [];
     // The change log has no entry for a pruned ConfigMap, so these fields are empty.
     const unseen = { manager: '', snapshot: undefined, keptPaths: [], readers: [] };
-    return [
-      { changed: { ...unseen, object, kinds: ['ConfigMap'], atMs, healthy, mayBePruned: true } },
-    ];
+    return [{ ...unseen, object, kinds: ['ConfigMap'], atMs, healthy, mayBePruned: true }];
   });
 };
 
 /** Decides on one object that is no workload of the scope, given its changes that need an undo. */
-const decideOther = (scope: Scope, changes: Changes, last: ObservedChange): RevertDecision => {
+const decideOther = (scope: Scope, changes: Changes): RevertDecision => {
+  const last = changes.at(-1);
+  if (last === undefined) return {};
   const { kind } = last.object;
   if (kind === 'ConfigMap') return decideConfigMap(scope, changes);
   // A changed template that belongs to no workload in scope is that of a Deployment which a Rollout refers to.
@@ -465,35 +461,25 @@ const decideOther = (scope: Scope, changes: Changes, last: ObservedChange): Reve
 };
 
 /** Decides on one object, given all its changes in the scope. */
-const decideObject = (scope: Scope, changes: Changes): readonly RevertDecision[] => {
+const decideObject = (scope: Scope, changes: Changes): RevertDecision => {
   const workload = [...scope.workloads].find((each) =>
     changes.some((one) => changesWorkload(one, each)),
   );
   const toUndo = changes.filter(needsUndo);
-  const last = toUndo.at(-1);
-  const decision = workload
-    ? decideWorkload(scope, workload, changes)
-    : last && decideOther(scope, toUndo, last);
-  if (decision === undefined) return [];
+  const decision = workload ? decideWorkload(scope, workload, changes) : decideOther(scope, toUndo);
   const isOptional = toUndo.length > 0 && toUndo.every((each) => mayStay(scope, each));
-  if (decision.refusal && isOptional) return [{}];
-  return workload && decision.changed
-    ? [decision, ...decidePrunedConfigMaps(scope, workload, decision.changed)]
-    : [decision];
+  return decision.refusal && isOptional ? {} : decision;
 };
 
 /** Returns one decision for each changed object of the scope, and for each ConfigMap that may have been pruned. */
 export const decisionsIn = (scope: Scope): readonly RevertDecision[] => {
   const byObject = Map.groupBy(scope.changes, ({ object }) => keyOf(object));
-  const decisions = [...byObject.values()].flatMap((changes) => decideObject(scope, changes));
-  // A possibly pruned ConfigMap can get several decisions. One from a logged change wins; otherwise the first does.
-  const isDuplicate = ({ changed }: RevertDecision, index: number): boolean =>
-    changed?.mayBePruned === true &&
-    decisions.some(
-      ({ changed: other }, otherIndex) =>
-        other &&
-        keyOf(other.object) === keyOf(changed.object) &&
-        (otherIndex < index || !other.mayBePruned),
-    );
-  return decisions.filter((decision, index) => !isDuplicate(decision, index));
+  const decisions = [...byObject.values()].map((changes) => decideObject(scope, changes));
+  const restored = decisions.flatMap(({ changed }) => changed ?? []);
+  // A logged change of the same ConfigMap wins, and otherwise the first workload that needs it.
+  const all = [...restored, ...restored.flatMap((each) => prunedConfigMaps(scope, each))];
+  const pruned = [...Map.groupBy(all, ({ object }) => keyOf(object)).values()].flatMap(
+    ([changed]) => (changed?.mayBePruned ? { changed } : []),
+  );
+  return [...decisions, ...pruned];
 };
