@@ -28,7 +28,7 @@ interface Entry {
 }
 
 /** A place in which the changed and the healthy version differ. */
-interface Part {
+export interface Part {
   readonly path: string;
   readonly changed: unknown;
   readonly healthy?: unknown;
@@ -58,7 +58,7 @@ const childrenByPath = (path: string, value: unknown): ReadonlyMap<string, unkno
   new Map(childrenOf(path, value).map((child) => [child.path, child.value]));
 
 /** Returns the smallest parts that differ, each with its changed and its healthy value. */
-const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Part[] => {
+export const partsOf = (path: string, changed: unknown, healthy: unknown): readonly Part[] => {
   if (isDeepStrictEqual(changed, healthy)) return [];
   const now = childrenByPath(path, changed);
   const before = childrenByPath(path, healthy);
@@ -108,7 +108,7 @@ export const writtenFields = (edits: readonly ObjectEdit[], digestKey: string): 
  * Finds the value at a path, as a list that is empty if there is none. The path cannot simply be split at its dots,
  * since keys such as `app.yaml` contain dots too.
  */
-const valuesAt = (wantedPath: string, { path, value }: Entry): readonly unknown[] => {
+export const valuesAt = (wantedPath: string, { path, value }: Entry): readonly unknown[] => {
   if (path === wantedPath) return [value];
   return childrenOf(path, value)
     .filter((child) => wantedPath.startsWith(child.path))
