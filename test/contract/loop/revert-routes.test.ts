@@ -101,16 +101,16 @@ it("leaves a route that it may not read to Helm's own rollback", async () => {
   helm(stage, 'Ingress', ingressTo('typo'));
   expect(await requested(stage)).toMatchObject({
     revert: { helm: { unrestorable: ['Ingress/api'] } },
-    approvalReason: expect.stringMatching(/^this may loosen access: Ingress api/),
+    approvalReason: expect.stringMatching(/^the undo may loosen access: Ingress api/),
   });
 });
 
-it('creates a deleted route again with the rest of a deploy, and says first that this opens access', async () => {
+it('creates a deleted route again with the rest of a deploy, and says first that the undo opens access', async () => {
   const stage = await released();
   upgrade(stage, chart(BAD));
   stage.server.remove(restorableCollection('Ingress'), API);
   const spec = await requested(stage);
-  expect(spec.approvalReason).toMatch(/^this opens access: Ingress api .*shop\.test/);
+  expect(spec.approvalReason).toMatch(/^the undo opens access: Ingress api .*shop\.test/);
   expect(spec.revert.objects.at(-1)).toMatchObject({ verb: 'create', resource: 'ingresses' });
   await stage.decide();
   expect([stage.action.phase, find(stage, 'Ingress').spec]).toEqual([

@@ -101,14 +101,15 @@ const ofRoute = (kind: string, { now, after }: Versions): Exposure => {
   const bypassed = missingIn(servicesOf(after), [...new Set(servicesOf(now))]);
   return {
     opens: [
-      published.length > 0 && `publishes a host or path again (${hostsOf(published)})`,
-      withoutTls.length > 0 && `removes TLS (${nameList(withoutTls.map(String))})`,
-      unfiltered.length > 0 && `removes or changes filters (${hostsOf(unfiltered)})`,
+      published.length > 0 && `publish a host or path again (${hostsOf(published)})`,
+      withoutTls.length > 0 && `lose TLS (${nameList(withoutTls.map(String))})`,
+      unfiltered.length > 0 && `lose or change filters (${hostsOf(unfiltered)})`,
     ],
     mayOpen: [
-      removed.length > 0 && `removes a path (${hostsOf(removed)})`,
-      (differs('ingressClassName') || differs('parentRefs')) && 'moves to another gateway',
-      bypassed.length > 0 && `no longer sends requests to Service ${nameList(bypassed)}`,
+      removed.length > 0 && `lose a path (${hostsOf(removed)})`,
+      (differs('ingressClassName') || differs('parentRefs')) && 'move to another gateway',
+      bypassed.length > 0 &&
+        `send requests to Service ${nameList([...new Set(servicesOf(after))]) || '(none)'} again, and bypass ${nameList(bypassed)}`,
     ],
   };
 };
@@ -125,12 +126,12 @@ const ofService = ({ fields }: ObjectEdit, { now, after }: Versions): Exposure =
   const isExternal = !isInternalService(after);
   const isPublished = isExternal && isInternalService(now);
   return {
-    opens: [isPublished && 'is reachable from outside the cluster again'],
+    opens: [isPublished && 'be reachable from outside the cluster again'],
     mayOpen: [
       isExternal &&
         !isPublished &&
         changed.size > 0 &&
-        `gets its previous ${nameList([...changed])}`,
+        `get its previous ${nameList([...changed])}`,
     ],
   };
 };
@@ -140,7 +141,7 @@ const restoredMarks = ({ fields }: ObjectEdit): string | false => {
   const keys = fields.flatMap((each) =>
     each.path[0] === 'metadata' && !isLastApplied(each) ? each.path.slice(-1) : [],
   );
-  return keys.length > 0 && `loses the present ${nameList(keys)}`;
+  return keys.length > 0 && `get the previous state of ${nameList(keys)}`;
 };
 
 const versionsOf = (edit: ObjectEdit, now: unknown): Versions => ({
@@ -160,8 +161,11 @@ export const exposureWarnings = (edit: ObjectEdit, live: unknown): Clauses => {
   const opens = exposure.opens.filter(Boolean).join(' and ');
   const mayOpen = [...exposure.mayOpen, restoredMarks(edit)].filter(Boolean).join(' and ');
   return [
-    because('OpensAccess', opens && `this opens access: ${kind} ${name} ${opens}`),
-    because('OpensAccess', mayOpen && `this may loosen access: ${kind} ${name} ${mayOpen}`),
+    because('OpensAccess', opens && `the undo opens access: ${kind} ${name} would ${opens}`),
+    because(
+      'OpensAccess',
+      mayOpen && `the undo may loosen access: ${kind} ${name} would ${mayOpen}`,
+    ),
   ];
 };
 
@@ -176,7 +180,7 @@ export const unknownExposure = ({ revert, deploy }: ActionFacts): Clause | null 
   return because(
     'OpensAccess',
     names.length > 0 &&
-      `this may loosen access: ${nameList([...new Set(names)])} goes back too, so check it in the preview`,
+      `the undo may loosen access: ${nameList([...new Set(names)])} would go back too, so check it in the preview`,
   );
 };
 

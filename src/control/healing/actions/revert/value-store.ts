@@ -7,6 +7,7 @@
 
 import { type Fact, unknown } from '../../../../base/domain/actions/fact.ts';
 import { digestWith, newDigestKey } from '../../../../base/domain/runtime/hash-name.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { type ReadPorts, readObject } from '../../../gather/reads.ts';
 import type { Reversal } from './edits.ts';
@@ -65,6 +66,9 @@ export const storedEntry = (data: Data, record: RecordName): RevertEntry | undef
   return Array.isArray(entry?.edits) ? (entry as RevertEntry) : undefined;
 };
 
+/** The digest key for a Secret that has none. It is made only once, so that the first reverts agree on it. */
+const firstKeyOf = oncePer((_: StoreOptions) => ({ key: newDigestKey() }));
+
 /** One version of the Secret, as it was read. A write fails if there is a newer version. */
 export class ValueStore {
   /**
@@ -78,7 +82,7 @@ export class ValueStore {
   private constructor({ cluster }: ReadPorts, options: StoreOptions, secret: unknown) {
     const metadata = { resourceVersion: textAt(secret, 'metadata', 'resourceVersion') };
     this.#data = textsAt(secret, 'data');
-    this.key = this.#data[DIGEST_KEY_ENTRY] ?? newDigestKey();
+    this.key = this.#data[DIGEST_KEY_ENTRY] ?? firstKeyOf(options).key;
     this.#write = (data) =>
       cluster.send({
         ...placeOf(options),
@@ -144,7 +148,7 @@ export class ValueStore {
     updates: readonly (RecordName & { readonly entry: Stored | undefined })[],
     digestKey?: string,
   ): Promise<{ readonly isConflict: boolean; readonly message: string } | null> {
-    // If the Secret had no digest key, the caller made its digests with a new one. Another writer may have stored its
+    // If the Secret had no digest key, the caller made its digests with a new one. Another shard may have stored its
     // own since, and then those digests could never be recognized again.
     const hasOtherDigestKey =
       digestKey !== undefined && (this.#data[DIGEST_KEY_ENTRY] ?? digestKey) !== digestKey;

@@ -61,7 +61,7 @@ it.each<[string, string, object, object | null, string | undefined]>([
 ])('says what the undo of %s does to access, and always asks', (_, kind, healthy, live, verb) => {
   const edit = editBetween(kind, healthy, live);
   const text = clausesText(exposureWarnings(edit, live));
-  expect(text.split(' ')[1]).toBe(verb);
+  expect(text.split(' ')[2]).toBe(verb);
   expect(text).not.toContain(TOKEN);
   expect(present(settingsWarnings(edit, live))).toMatchObject([{ reason: 'OtherSettings' }]);
 });
