@@ -10,11 +10,7 @@ import type {
   PodFacts,
   WorkloadFacts,
 } from '../../../../base/domain/actions/healing.ts';
-import {
-  comparesAfterwards,
-  FAILS_ALL,
-  type TrialSpec,
-} from '../../../../base/domain/actions/trial.ts';
+import { comparesAfterwards, type TrialSpec } from '../../../../base/domain/actions/trial.ts';
 import { containerKey, type WorkloadRef } from '../../../../base/domain/cluster/entity.ts';
 import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isEdit, isRestartOnly } from '../../../../base/domain/diagnosis/change.ts';
@@ -61,7 +57,7 @@ export interface TrialContext extends TrialSubject, Shortages {
   readonly isPastUndo: boolean;
   /** A lead names a pod or a workload that no suspect change has singled out, and none of them came with the fault. */
   readonly leadOutweighsChanges: boolean;
-  /** An object that may affect the workload was edited just before the fault, and that edit has not been ruled out. */
+  /** The Incident lists a suspect change, whose undo has not had its turn. */
   readonly followsEdit: boolean;
   /** The Incident names another cause, which it keeps while the evidence fades. */
   readonly isShownAsVictim: boolean;
@@ -82,29 +78,6 @@ export interface TrialContext extends TrialSubject, Shortages {
 const isStrongSuspect = ({ verdict, change }: WeighedChange): boolean => {
   const isRecreatedService = change.object.kind === 'Service' && !isEdit(change);
   return verdict !== 'Possible' && !isRecreatedService;
-};
-
-const isUnclearedEdit = ({ verdict, change, isUnrelated }: WeighedChange): boolean =>
-  verdict !== 'Cleared' && !isUnrelated && isEdit(change) && change.kind !== 'Replicas';
-
-/** Neither a trace nor a setting suggests that the failing workload calls the changed one. */
-const isUnrelatedNeighbor = ({ role, isAddressed, verdict, change }: WeighedChange): boolean =>
-  role === 'other' && !isAddressed && verdict === 'Unproven' && change.kind !== 'NetworkPolicy';
-
-/**
- * Returns whether an edit may explain the fault: the Incident lists a suspect change, or an edit is not yet cleared.
- */
-const followsEdit = ({ assessment }: AssessedCase, { symptoms }: TrialSubject): boolean => {
-  if (suspectRows(assessment).length > 0) return true;
-  const failsAll = symptoms.some(({ measures }) => (measures['errorShare'] ?? 0) >= FAILS_ALL);
-  const onsetMs = Math.min(...symptoms.map(beganAtMs));
-  return (assessment.weighing?.weighed ?? []).filter(isUnclearedEdit).some((edit) => {
-    // A restart after the onset is a user's response to the fault, and not its cause.
-    const isRestartAfterOnset = isRestartOnly(edit.change) && edit.change.atMs > onsetMs;
-    if (isRestartAfterOnset) return false;
-    // While nearly every request fails, waiting for a coincidence to be ruled out costs more than a trial.
-    return !(failsAll && isUnrelatedNeighbor(edit));
-  });
 };
 
 /** A release that came within this time before a restart may still be the cause. */
@@ -244,7 +217,7 @@ export const trialContextOf = (
       !isPastUndo && isExplainedByChange(state, assessedCase, subject, { cause, symptoms }),
     isPastUndo,
     leadOutweighsChanges: leadOutweighsChanges(assessedCase, subject),
-    followsEdit: !isPastUndo && followsEdit(assessedCase, subject),
+    followsEdit: !isPastUndo && suspectRows(assessedCase.assessment).length > 0,
     isShownAsVictim:
       confirmedCause !== undefined && confirmedCause.workloadUid !== subject.workload.ref.uid,
     history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
