@@ -29,6 +29,7 @@ import {
 import { predictReplacement, replacesPods } from '../../execute/shared/replacement/replace.ts';
 import { checkSymptom, unlessSuperseded } from '../../execute/shared/symptom-check.ts';
 import { evict } from '../../execute/shared/writes.ts';
+import { verifyPod } from '../../execute/trial/trial-pod.ts';
 import { checkLeak } from './check.ts';
 import { checkDeadlock } from './check-deadlock.ts';
 import { evictedPods, unconfirmedDeadlock } from './deadlock.ts';
@@ -43,7 +44,7 @@ import { settleRelease, settleRestart } from './settle.ts';
 import { unconfirmedLeak, unconfirmedSymptom } from './single-source.ts';
 import { mayStayBesideSpare, whileMemoryMayLevelOff } from './spare.ts';
 import { unprovenLeak, unprovenThrashing } from './unproven.ts';
-import { checkReady, unreadyOnPurpose } from './unready.ts';
+import { unreadyOnPurpose } from './unready.ts';
 
 const isReplacementFirst = ({ params }: ActionFacts<RestartParams>): boolean =>
   params.order === 'ReplacementFirst';
@@ -136,7 +137,8 @@ export const restart: Action<'restart', RestartParams> = {
   verify: (input) => {
     const { type, since } = input.record.spec.cause;
     if (type === DEADLOCK) return checkDeadlock(input);
-    if (type === UNAVAILABLE) return unlessSuperseded(input, checkReady(input));
+    if (type === UNAVAILABLE)
+      return unlessSuperseded(input, verifyPod(input, input.record.status?.replacement));
     // The cause is now a symptom or a leak, and only a symptom records when it began.
     const isLeak = since === undefined;
     return isLeak ? checkLeak(input) : checkSymptom(input);

@@ -5,10 +5,8 @@
  */
 import { isOnlyUnready } from '../../../../base/domain/actions/healing.ts';
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
-import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { ActionFacts, Precondition, VerifyInput, VerifyResult } from '../../execute/action.ts';
+import type { ActionFacts, Precondition } from '../../execute/action.ts';
 import { notBusyWorker } from '../../execute/shared/busy-worker.ts';
-import { endedAs } from '../../execute/shared/verdict.ts';
 
 /** True for the restart that this file is about. A rule on the same trigger has its own checks. */
 const isForOutage = ({ evidence, rule }: ActionFacts): boolean =>
@@ -31,36 +29,3 @@ export const stillUnready: Precondition = {
 };
 
 export const notBusy = notBusyWorker(isForOutage);
-
-/** Verifies the restart: the replacement must still be Ready at the end of the window. */
-export const checkReady = (input: VerifyInput): VerifyResult => {
-  const { record, answers, elapsedMs, windowMs } = input;
-  if (elapsedMs < windowMs) return { kind: 'continue' };
-  const { name, uid } = record.status?.replacement ?? {};
-  const read = answers['pod'];
-  if (name !== undefined && read === undefined) {
-    const place = {
-      group: '',
-      version: 'v1',
-      resource: 'pods',
-      namespace: record.metadata.namespace,
-      name,
-    };
-    return {
-      kind: 'ask',
-      as: 'pod',
-      question: { kind: 'read', request: { verb: 'get', ...place } },
-    };
-  }
-  const pod = read?.kind === 'object' ? observedPod(read.object)?.facts : undefined;
-  if (pod === undefined || pod.uid !== uid || pod.deleting)
-    return {
-      kind: 'end',
-      phase: 'Inconclusive',
-      reason: 'TooFewSamples',
-      message: 'the replacement is gone',
-    };
-  return pod.ready
-    ? endedAs('Better', `the replacement ${name} is still Ready`)
-    : endedAs('Same', `the replacement ${name} has stopped being Ready too`);
-};

@@ -6,55 +6,12 @@
  * stages.ts, which has compare.ts judge the trial pod.
  */
 import { UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
-import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import type { Action, VerifyInput, VerifyResult } from '../action.ts';
+import type { Action } from '../action.ts';
 import { verifyTrigger } from '../rule/rule.ts';
 import { checkSymptom, unlessSuperseded } from '../shared/symptom-check.ts';
-import { endedAs } from '../shared/verdict.ts';
 import { trialGuards } from './guards.ts';
 import type { TrialRemedy } from './remedy.ts';
-import { externalObstacle, hasFailedSince } from './trial-pod.ts';
-
-/**
- * Verifies a trial against an outage by its trial pod. That pod has had the remedy longest, so a returning fault shows
- * there first.
- */
-const checkTrialPod = ({
-  record,
-  answers: { pod: read },
-  elapsedMs,
-  windowMs,
-}: VerifyInput): VerifyResult => {
-  if (elapsedMs < windowMs) return { kind: 'continue' };
-  const { name = '', uid, since = '' } = record.status?.trial?.pod ?? {};
-  const isPodRead = read?.kind === 'object';
-  if (!isPodRead) {
-    const { namespace } = record.metadata;
-    const request = {
-      verb: 'get',
-      group: '',
-      version: 'v1',
-      resource: 'pods',
-      namespace,
-      name,
-    } as const;
-    return { kind: 'ask', as: 'pod', question: { kind: 'read', request } };
-  }
-  const pod = observedPod(read.object);
-  if (pod === null || pod.facts.uid !== uid || pod.facts.deleting)
-    return {
-      kind: 'end',
-      phase: 'Inconclusive',
-      reason: 'ReplacementLost',
-      message: `the trial pod ${name} was deleted`,
-    };
-  const message = externalObstacle(pod, Date.parse(since));
-  if (message !== null)
-    return { kind: 'end', phase: 'Inconclusive', reason: 'ReplacementNotReady', message };
-  return hasFailedSince(pod, Date.parse(since))
-    ? endedAs('Same', `pod ${name} did better at first, and then failed too`)
-    : endedAs('Better', `pod ${name} is still Ready`);
-};
+import { verifyPod } from './trial-pod.ts';
 
 /** Returns the parts of an action that make it a trial of `remedy`. */
 export const asTrial = (remedy: TrialRemedy): Pick<Action, 'guards' | 'settle' | 'verify'> => ({
@@ -64,6 +21,8 @@ export const asTrial = (remedy: TrialRemedy): Pick<Action, 'guards' | 'settle' |
     const { cause, trial } = check.record.spec;
     if (cause.type !== UNAVAILABLE) return checkSymptom(check);
     // The cause is an outage. For a backend, the outage is that of its client, so the trial pod cannot show its end.
-    return trial?.client ? verifyTrigger(check) : unlessSuperseded(check, checkTrialPod(check));
+    if (trial?.client) return verifyTrigger(check);
+    // The trial pod has had the remedy longest, so a returning fault shows there first.
+    return unlessSuperseded(check, verifyPod(check, check.record.status?.trial?.pod));
   },
 });
