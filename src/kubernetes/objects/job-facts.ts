@@ -19,8 +19,6 @@ const RELEASE_KEYS = [
   'applyset.kubernetes.io/part-of',
 ];
 const APPLICATION_KEYS = ['app', 'app.kubernetes.io/name', 'app.kubernetes.io/part-of'];
-/** A CronJob appends the minutes since 1970 to the name of its Job; a date such as 20260302 is a smaller number. */
-const SCHEDULED_NAME = /-(2[89]|[34]\d)\d{6}$/;
 
 /** What a Job and a workload have in common if they are deployed together. */
 export interface ReleaseTraits {
@@ -31,10 +29,7 @@ export interface ReleaseTraits {
   readonly configuration: readonly string[];
 }
 
-export interface JobFacts extends ReleaseTraits {
-  readonly uid: string;
-  readonly name: string;
-  readonly createdAtMs: UnixMs;
+export interface JobEnd {
   /** Infinity while it runs. */
   readonly endMs: UnixMs;
   /** It has failed, or is suspended. */
@@ -62,18 +57,13 @@ export const releaseTraits = (raw: unknown, template: unknown): ReleaseTraits =>
   };
 };
 
-const identityOf = (raw: unknown) => ({
-  uid: textAt(raw, 'metadata', 'uid'),
-  createdAtMs: timeAt(raw, 'metadata', 'creationTimestamp') ?? 0,
-});
-
 const latest = (items: readonly unknown[], ...path: readonly string[]): UnixMs =>
   Math.max(0, ...items.map((each) => timeAt(each, ...path) ?? 0));
 
 const lastWriteMs = (raw: unknown): UnixMs =>
   latest(listAt(raw, 'metadata', 'managedFields'), 'time');
 
-export const endOfJob = (raw: unknown): Pick<JobFacts, 'endMs' | 'isStopped'> => {
+export const endOfJob = (raw: unknown): JobEnd => {
   const conditions = (...types: readonly string[]) =>
     listAt(raw, 'status', 'conditions').filter(
       (each) => types.includes(textAt(each, 'type')) && textAt(each, 'status') === 'True',
@@ -94,16 +84,6 @@ export const endOfJob = (raw: unknown): Pick<JobFacts, 'endMs' | 'isStopped'> =>
     timeAt(raw, 'status', 'completionTime') ??
     (latest([...failed, ...complete], 'lastTransitionTime') || lastWriteMs(raw));
   return { endMs: isComplete || isStopped ? endMs : Infinity, isStopped };
-};
-
-export const jobFacts = (raw: unknown): JobFacts | null => {
-  if (controllerOf(raw)?.kind === 'CronJob') return null;
-  return {
-    ...identityOf(raw),
-    ...releaseTraits(raw, at(raw, 'spec', 'template')),
-    name: textAt(raw, 'metadata', 'name'),
-    ...endOfJob(raw),
-  };
 };
 
 /** The annotations of a hook of Helm or Argo CD, and that of an ordinary Job of a chart. */
@@ -128,35 +108,23 @@ const MAX_SEEN = { items: 4, length: 256 } as const;
 /** Summarizes a whole Job, or returns the summary that a trimmed one carries. */
 export const seenJobOf = (raw: unknown): SeenJob | undefined => {
   if (at(raw, 'spec', 'template') === undefined) return at(raw, 'seen') as SeenJob | undefined;
-  const job = jobFacts(raw);
-  if (job === null) return undefined;
+  if (controllerOf(raw)?.kind === 'CronJob') return undefined;
+  const traits = releaseTraits(raw, at(raw, 'spec', 'template'));
+  const createdMs = timeAt(raw, 'metadata', 'creationTimestamp') ?? 0;
+  const { endMs, isStopped } = endOfJob(raw);
   const few = (texts: readonly string[]) =>
     texts.slice(-MAX_SEEN.items).map((each) => each.slice(0, MAX_SEEN.length));
   return {
-    name: job.name,
-    createdMs: job.createdAtMs,
-    ...(job.endMs < Infinity && { endedMs: Math.max(job.endMs, job.createdAtMs) }),
-    images: few(job.images),
-    releases: few(job.releases),
+    name: textAt(raw, 'metadata', 'name'),
+    createdMs,
+    ...(endMs < Infinity && { endedMs: Math.max(endMs, createdMs) }),
+    images: few(traits.images),
+    releases: few(traits.releases),
+    applications: few(traits.applications),
+    configuration: few(traits.configuration),
+    ...(isStopped && { isStopped }),
     ...(isHook(raw) && { isHook: true }),
     ...(runsMigration(commandsOf(raw)) && { runsMigration: true }),
-  };
-};
-
-/** Reads one attempt of a Job from its pod. */
-export const jobOfPod = (raw: unknown): JobFacts | null => {
-  const owner = controllerOf(raw);
-  if (owner?.kind !== 'Job' || SCHEDULED_NAME.test(owner.name)) return null;
-  const phase = textAt(raw, 'status', 'phase');
-  const endMs =
-    latest(listAt(raw, 'status', 'containerStatuses'), 'state', 'terminated', 'finishedAt') ||
-    lastWriteMs(raw);
-  return {
-    ...identityOf(raw),
-    ...releaseTraits(raw, raw),
-    name: owner.name,
-    endMs: phase === 'Succeeded' || phase === 'Failed' ? endMs : Infinity,
-    isStopped: phase === 'Failed',
   };
 };
 

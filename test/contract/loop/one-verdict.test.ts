@@ -47,7 +47,7 @@ const released = async (given: Case): Promise<CauseWorld> => {
   if (hasJob)
     world.server.put(
       { group: 'batch', resource: 'jobs' },
-      { metadata: { namespace, name: 'cart-migrate' } },
+      { metadata: { namespace, name: 'cart-setup' }, spec: { template: {} } },
     );
   if (isolated !== undefined)
     world.server.put(

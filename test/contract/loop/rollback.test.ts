@@ -125,17 +125,10 @@ describe('a rollback in mode Auto', () => {
   });
 });
 
-it.each([
-  ['its Job', { group: 'batch', resource: 'jobs' }],
-  ["the Job's pod, if Jobs may not be listed", PODS],
-])('a rollback waits for %s, and for one attempt after that is deleted', async (_, kind) => {
+it('a rollback waits for its Job, and for one attempt after that is deleted', async () => {
   const world = await afterBadRelease();
   const { server, clock } = world;
-  const handle = server.handle.bind(server);
-  server.handle = (user, request) =>
-    request.resource === 'jobs' && kind === PODS
-      ? refuse(403, 'Forbidden', 'no')
-      : handle(user, request);
+  const kind = { group: 'batch', resource: 'jobs' };
   const exit = () => {
     const startupExits = { lastStartMs: clock.wallMs(), lastEndMs: clock.wallMs() };
     world.blame(
@@ -143,20 +136,8 @@ it.each([
       ['stock'],
     );
   };
-  const name = 'stock-migrate';
-  const ownerReferences = [
-    { apiVersion: 'batch/v1', kind: 'Job', name, uid: name, controller: true },
-  ];
-  server.put(kind, {
-    metadata: {
-      namespace,
-      name,
-      labels: { 'job-name': name },
-      ...(kind === PODS && { ownerReferences }),
-    },
-    spec: {},
-    status: {},
-  });
+  const name = 'stock-setup';
+  server.put(kind, { metadata: { namespace, name }, spec: { template: {} }, status: {} });
   exit();
   await world.pass(8);
   expect([reasonOf(world), world.state.actions()]).toEqual(['NotCorroborated', []]);

@@ -14,6 +14,11 @@ export interface SeenJob {
   readonly endedMs?: UnixMs;
   /** The Helm releases, Applications and the like that its labels name. */
   readonly releases: readonly string[];
+  /** The applications that its labels name, and the Secrets and ConfigMaps that it reads. */
+  readonly applications?: readonly string[];
+  readonly configuration?: readonly string[];
+  /** It has failed, or is suspended. */
+  readonly isStopped?: true;
   /** Its deploy tool runs it with every upgrade, whether or not there is anything to do. */
   readonly isHook?: true;
   /** The command of one of its containers suggests a migration. */

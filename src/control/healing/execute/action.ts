@@ -54,7 +54,7 @@ import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { MigrationResult } from '../../../base/domain/telemetry/logs/migrations.ts';
 import type { CpuReading } from '../../../base/domain/telemetry/telemetry.ts';
 import type { ClaimUse } from '../../../kubernetes/objects/claims.ts';
-import type { JobFacts } from '../../../kubernetes/objects/job-facts.ts';
+import type { JobEnd } from '../../../kubernetes/objects/job-facts.ts';
 import type { Place } from '../../gather/reads.ts';
 import type { SeenWorkload } from '../../gather/workloads.ts';
 import type { Hold } from '../../gitops/suspension.ts';
@@ -83,7 +83,7 @@ export type Intent = z.output<typeof intentSchema>;
 export const NEW_OBJECT = 'new';
 
 /** A Job or a single pod that mounts a volume claim. */
-interface ClaimUser extends Pick<JobFacts, 'endMs' | 'isStopped'> {
+interface ClaimUser extends JobEnd {
   /** Its kind and name. */
   readonly user: string;
   readonly claim: string;
@@ -140,8 +140,6 @@ export interface ActionFacts<Params = unknown> extends TrustFacts {
   readonly read?: Readonly<Record<string, unknown>>;
   /** Results of {@link Action.dependencies} by name: an object, `null` if it does not exist, absent if forbidden. */
   readonly dependencies?: Readonly<Record<string, unknown>>;
-  /** The Jobs that {@link Action.jobs} selects. */
-  readonly jobs?: readonly JobFacts[];
   /** What the logs since {@link Action.migrationLogsSince} show; missing if the action needs none. */
   readonly migrationLogs?: MigrationLogs;
   /** The last successful read of each ConfigMap of the workload's pods. */
@@ -386,8 +384,6 @@ export interface Action<Id extends string = string, Params = unknown>
   dependencies?(facts: ActionFacts<Params>): Readonly<Record<string, Place>>;
   /** The node whose free memory it takes; see node-turns.ts. */
   takesFromNode?(facts: ActionFacts<Params>): string | null;
-  /** Selects Jobs of the namespace, once {@link Action.reads} is answered; `null`: none are read. */
-  jobs?(facts: ActionFacts<Params>): ((job: JobFacts) => boolean) | null;
   /** The logs of pods created since this time are searched for a migration; `null`: no logs are read. */
   migrationLogsSince?(facts: ActionFacts<Params>): UnixMs | null;
   /** The volume claims that the action's new pods would mount, once {@link Action.reads} is answered. */

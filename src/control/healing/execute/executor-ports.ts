@@ -30,7 +30,6 @@ import type { MigrationLogReader } from '../actions/undo/data/migration-logs.ts'
 import type { Withholds } from '../detect/investigate/withheld.ts';
 import type { FaultRanking } from '../diagnose/causes/ranking.ts';
 import type { Findings } from '../diagnose/model.ts';
-import type { JobReader } from '../diagnose/release/jobs.ts';
 import type { Action, ActionFacts, ObjectPreconditions } from './action.ts';
 
 /** Callbacks for the progress of execution; they must not block or throw. */
@@ -77,8 +76,6 @@ export interface ExecutionPorts {
     ClusterState['changes'],
     'of' | 'in' | 'configMapReads' | 'unknown' | 'jobs' | 'consumers'
   >;
-  /** Without it, a Job that was deleted is forgotten. */
-  readonly jobs?: JobReader;
   /** Without it, every log counts as unreadable, so a rollback of pods that have run asks. */
   readonly migrationLogs?: MigrationLogReader;
   /** The chart value `readPodLogs`: the clues include the errors in logs. */

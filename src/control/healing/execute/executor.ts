@@ -39,7 +39,6 @@ import { verdictOf } from '../../safety/guard-table.ts';
 import { actions as registered } from '../actions/index.ts';
 import { needsValues, withStoredValues } from '../actions/revert/stored-values.ts';
 import { withheldEvidence } from '../detect/investigate/withheld.ts';
-import { JobReader } from '../diagnose/release/jobs.ts';
 import { withVerifiedAlerts } from '../plan/rule-alerts.ts';
 import type { Action } from './action.ts';
 import { admitPlan, changeOf, isOutdated } from './admission.ts';
@@ -163,7 +162,7 @@ export class Executor {
     options: ExecutionOptions,
     actions: readonly Action[] = registered,
   ) {
-    this.#ports = { jobs: new JobReader(), ...ports };
+    this.#ports = ports;
     this.#options = options;
     this.#actions = actions;
   }

@@ -26,7 +26,6 @@ import { eviction } from '../../../change/eviction.ts';
 import { bestEffort } from '../../../gather/reads.ts';
 import { hasChange, type PatchOperation } from '../../diagnose/release/difference.ts';
 import { planRollback, reads, undoCommand } from '../../diagnose/release/revisions.ts';
-import { jobsOfRelease } from '../../diagnose/release/slow-start.ts';
 import { surroundingReads } from '../../diagnose/release/surroundings.ts';
 import { isCompeting, verdictOn } from '../../diagnose/release/verdict.ts';
 import { stuckPods } from '../../diagnose/restart/pods.ts';
@@ -214,7 +213,6 @@ export const rollback: Action<'rollback', RollbackParams> = {
       ...suspensionReads(suspendable(facts)),
     };
   },
-  jobs: jobsOfRelease,
   migrationLogsSince,
   claims,
   whyAsk: (facts) => risksWith(doubtAboutRelease(facts), facts),

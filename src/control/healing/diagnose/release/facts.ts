@@ -13,7 +13,6 @@ import type { WorkloadChange } from '../../../../base/domain/diagnosis/change.ts
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import type { JobFacts } from '../../../../kubernetes/objects/job-facts.ts';
 import type { Undo } from './undo.ts';
 
 export interface VerdictFacts {
@@ -36,8 +35,6 @@ export interface VerdictFacts {
     readonly startupGrace?: string | undefined;
     readonly within?: string | undefined;
   };
-  /** The Jobs of the same release, such as a migration. */
-  readonly jobs?: readonly JobFacts[];
   /** The logged changes of the workload, and of the workloads that it may call. */
   readonly changes?:
     | Readonly<Record<'own' | 'ofDependencies', readonly WorkloadChange[]>>
@@ -48,7 +45,7 @@ export interface VerdictFacts {
   readonly evidence?: Pick<Evidence, 'deadlock' | 'measures'>;
   /** What the analysis has found by comparing the new pods with the previous ones. */
   readonly release?: ReleaseEvidence | undefined;
-  /** What else is known about the deploy, such as the limits that Homeostat has raised. */
+  /** What else is known about the deploy, such as its Jobs and the limits that Homeostat has raised. */
   readonly deploy?: Undo['deploy'];
   /** The HealingActions on the workload. */
   readonly history?: readonly ActionSummary[];

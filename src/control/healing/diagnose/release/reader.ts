@@ -23,10 +23,8 @@ import {
 import type { HealingPorts } from '../../ports.ts';
 import { changesAround } from './changes.ts';
 import type { VerdictFacts } from './facts.ts';
-import { JobReader } from './jobs.ts';
 import { raisesOn } from './lost-limit.ts';
 import { reads } from './revisions.ts';
-import { jobsOfRelease } from './slow-start.ts';
 import { surroundingReads } from './surroundings.ts';
 import { NO_GRACE, timingParams } from './timing.ts';
 import { verdictOn } from './verdict.ts';
@@ -84,7 +82,6 @@ const readAll = async (
 export class VerdictReader {
   readonly #ports: Ports;
   readonly #cache: ReadCache;
-  readonly #jobs = new JobReader();
 
   constructor(ports: Ports) {
     this.#ports = ports;
@@ -152,22 +149,20 @@ export class VerdictReader {
       params,
       read,
       changes: changesAround(ports.state.changes, { workload, release: comparison }),
-      deploy: { raises: raisesOn(ref.uid, ports.state.actions(ref.namespace)) },
+      deploy: {
+        jobs: ports.state.changes.jobs.in(ref.namespace),
+        raises: raisesOn(ref.uid, ports.state.actions(ref.namespace)),
+      },
       evidence: { measures },
       peers: pods.map((each) => each.facts),
       rawTarget: read['pod'],
       ...(target && { target: target.facts }),
     };
 
-    // Which Events, Nodes and Jobs are needed depends on the facts so far.
+    // Which Events and Nodes are needed depends on the facts so far.
     const dependencies = await readAll(bestEffort(surroundingReads(baseFacts)), (name, place) =>
       cached(name, () => readIfPermitted(ports, place)),
     );
-    if (typeof dependencies === 'string') return dependencies;
-    const facts = { ...baseFacts, dependencies };
-    const belongsToRelease = jobsOfRelease(facts);
-    if (belongsToRelease === null) return facts;
-    const jobs = await cached('jobs', () => this.#jobs.read(ports, ref, belongsToRelease));
-    return jobs.kind === 'unknown' ? jobs.missing : { ...facts, jobs: jobs.value };
+    return typeof dependencies === 'string' ? dependencies : { ...baseFacts, dependencies };
   }
 }

@@ -8,10 +8,10 @@
 import { isNotReadyYet, type PodFacts, serves } from '../../../../base/domain/actions/healing.ts';
 import { PROGRESS_DEADLINE_MS } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { ReleaseEvidence } from '../../../../base/domain/diagnosis/fault.ts';
-import { buildOf, JOB_LEAD_MS } from '../../../../base/domain/diagnosis/migration.ts';
+import { buildOf, JOB_LEAD_MS, type SeenJob } from '../../../../base/domain/diagnosis/migration.ts';
 import { timeText, type UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
-import { type JobFacts, releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
+import { releaseTraits } from '../../../../kubernetes/objects/job-facts.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { startupMsOf } from '../../../../kubernetes/objects/pod-trouble.ts';
 import { listAt } from '../../../../kubernetes/objects/raw-json.ts';
@@ -100,21 +100,18 @@ export const startupAllowanceMs = (template: unknown): number =>
 const overlap = (a: readonly string[], b: readonly string[]): boolean =>
   a.some((each) => b.includes(each));
 
-/**
- * Returns the test for a Job of the same release. Returns `null` if no Job could change the verdict, so
- * that the Jobs need not be read.
- */
-export const jobsOfRelease = (facts: VerdictFacts): ((job: JobFacts) => boolean) | null => {
+/** Returns the Jobs of the same release. They matter only while waiting for them is harmless. */
+const jobsOfRelease = (facts: VerdictFacts): readonly SeenJob[] => {
   const plan = harmlessExits(withoutOthersFailures(facts))?.plan;
-  if (plan === undefined) return null;
+  if (plan === undefined) return [];
   const traits = releaseTraits(plan.raw, plan.from.template);
   const previousImages = releaseTraits(plan.raw, plan.to.template).images;
   const newImages = traits.images.filter((each) => !previousImages.includes(each));
   const names = [facts.workload.ref.name, ...traits.releases, ...traits.applications];
-  return (job) => {
+  return (facts.deploy?.jobs ?? []).filter((job) => {
     // A Job that runs an image which is new in this release belongs to it, however early it was created.
     if (overlap(job.images, newImages)) return true;
-    if (job.createdAtMs < plan.from.createdAtMs - JOB_LEAD_MS) return false;
+    if (job.createdMs < plan.from.createdAtMs - JOB_LEAD_MS) return false;
     // If both name the release of their deploy tool, such as Helm, that alone decides.
     if (job.releases.length > 0 && traits.releases.length > 0)
       return overlap(job.releases, traits.releases);
@@ -122,11 +119,11 @@ export const jobsOfRelease = (facts: VerdictFacts): ((job: JobFacts) => boolean)
     return (
       // The dashes make it match whole words: `shop-migrate` has the name `shop`, but `workshop` does not.
       names.some((name) => `-${job.name}-`.includes(`-${name}-`)) ||
-      overlap(job.applications, traits.applications) ||
-      overlap(job.configuration, traits.configuration) ||
+      overlap(job.applications ?? [], traits.applications) ||
+      overlap(job.configuration ?? [], traits.configuration) ||
       overlap(job.images.map(buildOf), traits.images.map(buildOf))
     );
-  };
+  });
 };
 
 /**
@@ -152,9 +149,10 @@ const currentAttemptEndMs = (
  * reasons: a Job of the release runs, a new pod has become Ready, a Job has just ended, or `startupGrace` is not over.
  */
 const whyMayStart = ({ plan, exits }: StartupExits, facts: VerdictFacts): string | null => {
-  const { jobs = [], workload, params, nowMs } = facts;
+  const { workload, params, nowMs } = facts;
+  const jobs = jobsOfRelease(facts);
   const deadlineMs = plan.from.createdAtMs + (workload.progressDeadlineMs ?? PROGRESS_DEADLINE_MS);
-  const runningJob = jobs.find(({ endMs }) => endMs > nowMs);
+  const runningJob = jobs.find(({ endedMs = Infinity }) => endedMs > nowMs);
   if (runningJob !== undefined && nowMs < deadlineMs)
     return `its new pods may be waiting for Job ${runningJob.name}, which has until ${timeText(deadlineMs)} (\`progressDeadlineSeconds\`)`;
 
@@ -171,8 +169,8 @@ const whyMayStart = ({ plan, exits }: StartupExits, facts: VerdictFacts): string
   // A Job that has failed or is suspended removes no obstacle. One that ended long after the deadline is not waited
   // for.
   const endedJob = jobs.find(
-    ({ endMs, isStopped }) =>
-      !isStopped && endMs <= deadlineMs + START_MS && awaitsAttemptAfter(endMs),
+    ({ endedMs = Infinity, isStopped }) =>
+      !isStopped && endedMs <= deadlineMs + START_MS && awaitsAttemptAfter(endedMs),
   );
   if (endedJob !== undefined)
     return `Job ${endedJob.name} has ended, and its new pods get one more attempt`;
@@ -211,9 +209,10 @@ export const slowStartBesideFailures = (facts: VerdictFacts): string | null =>
  * Returns a Job that succeeded after the new pods last tried to start. They may never try again, as on a lost node, so
  * their exits do not prove the release bad.
  */
-export const jobAfterLastAttempt = (facts: VerdictFacts): JobFacts | undefined => {
+export const jobAfterLastAttempt = (facts: VerdictFacts): SeenJob | undefined => {
   const lastStartMs = harmlessExits(withoutOthersFailures(facts))?.exits.lastStartMs ?? Infinity;
-  return facts.jobs?.find(
-    ({ endMs, isStopped }) => !isStopped && lastStartMs <= endMs && endMs <= facts.nowMs,
+  return jobsOfRelease(facts).find(
+    ({ endedMs = Infinity, isStopped }) =>
+      !isStopped && lastStartMs <= endedMs && endedMs <= facts.nowMs,
   );
 };

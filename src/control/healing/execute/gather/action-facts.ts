@@ -21,7 +21,6 @@ import {
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { allowedAtMs } from '../../../safety/leak-exceptions.ts';
 import { MigrationLogReader } from '../../actions/undo/data/migration-logs.ts';
-import { JobReader } from '../../diagnose/release/jobs.ts';
 import type { Action, ActionFacts } from '../action.ts';
 import type { ExecutionPorts } from '../executor-ports.ts';
 import { attemptFor, recordKeyOf, recordName } from '../protocol/record.ts';
@@ -115,19 +114,6 @@ const withDependencies = async (
   return places.length === 0 ? next : withDependencies(ports, action, next);
 };
 
-const withJobs = async (
-  ports: ExecutionPorts,
-  action: Action,
-  input: Fact<ActionFacts>,
-): Promise<Fact<ActionFacts>> => {
-  if (input.kind === 'unknown') return input;
-  const jobFilter = action.jobs?.(input.value);
-  if (!jobFilter) return input;
-  const reader = ports.jobs ?? new JobReader();
-  const read = await reader.read(ports, input.value.workload.ref, jobFilter);
-  return bothFacts(input, read, (facts, jobs) => ({ ...facts, jobs }));
-};
-
 const withMigrationLogs = async (
   ports: ExecutionPorts,
   action: Action,
@@ -142,7 +128,7 @@ const withMigrationLogs = async (
 };
 
 /**
- * Adds the objects that only this action needs. Its `reads` come first, because it chooses its dependencies, Jobs and
+ * Adds the objects that only this action needs. Its `reads` come first, because it chooses its dependencies and
  * logs from their results. An action without `reads` gets none of these.
  */
 export const withOwnReads = async (
@@ -156,7 +142,6 @@ export const withOwnReads = async (
   );
   let facts: Fact<ActionFacts> = bothFacts(input, objects, (value, read) => ({ ...value, read }));
   facts = await withDependencies(ports, action, facts);
-  facts = await withJobs(ports, action, facts);
   return withMigrationLogs(ports, action, facts);
 };
 

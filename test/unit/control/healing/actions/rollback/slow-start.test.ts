@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
 import { verdictOn } from '../../../../../../src/control/healing/diagnose/release/verdict.ts';
-import { jobFacts } from '../../../../../../src/kubernetes/objects/job-facts.ts';
+import { seenJobOf } from '../../../../../../src/kubernetes/objects/job-facts.ts';
 import { at } from '../../../../../../src/kubernetes/objects/raw-json.ts';
 import { exiting, released } from './released.ts';
 
@@ -66,12 +66,13 @@ const factsOf = ({
   };
   const read =
     job &&
-    jobFacts({
+    seenJobOf({
       metadata: { name: 'schema', creationTimestamp: time(0), ...job.metadata },
       spec: { template: { spec: { containers: [{ image: job.image ?? IMAGE }] } }, ...job.spec },
       status: job.status ?? { active: 1 },
     });
-  return { ...facts, jobs: read && rollback.jobs?.(facts)?.(read) ? [read] : [] };
+  const deploy = { changes: [], suspects: [], knowsConfigMaps: true, jobs: read ? [read] : [] };
+  return { ...facts, deploy };
 };
 
 const waits = (facts: ReturnType<typeof released>): boolean =>
