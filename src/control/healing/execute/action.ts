@@ -148,8 +148,6 @@ export interface ActionFacts<Params = unknown> extends TrustFacts {
     | undefined;
   /** Other users of {@link Action.claims}. A user is left out if both it and the workload only read the claim. */
   readonly claimUsers?: readonly ClaimUser[];
-  /** Those of {@link Action.claims} to which another workload of the same application writes too. */
-  readonly sharedClaims?: readonly string[];
   /** For a rollback or a revert: the recent Jobs of the namespace. */
   readonly jobRuns?: readonly JobRun[];
   /** For a rollback or a revert: no pod of its first workload serves, or nearly all requests fail. */

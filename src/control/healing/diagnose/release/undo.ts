@@ -57,8 +57,6 @@ export interface Undo extends Templates {
   /** What the analysis has found by comparing the new pods with the previous ones. */
   readonly release?: ReleaseEvidence | undefined;
   readonly deploy?: Pick<DeployFacts, 'jobs' | 'migration' | 'raises'> | undefined;
-  /** What does not count as a migration: these Jobs, and a new image on these claims. */
-  readonly excused?: { job(job: SeenJob): boolean; readonly claims: readonly string[] };
 }
 
 /** A higher limit that has helped, or is being tried. Amounts are in bytes or cores. */

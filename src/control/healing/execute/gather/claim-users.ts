@@ -35,22 +35,6 @@ const isRoutine = (job: unknown, { read }: ActionFacts): boolean => {
   );
 };
 
-/** Returns the claims to which running pods of the application's other workloads write, as a worker's do. */
-const sharedClaimsOf = (pods: readonly unknown[], { peers, read }: ActionFacts): string[] => {
-  const namesOf = (raw: unknown, template: unknown): readonly string[] => {
-    const { releases, applications } = releaseTraits(raw, template);
-    return [...releases, ...applications];
-  };
-  const workload = at(read, 'workload');
-  const names = namesOf(workload, at(workload, 'spec', 'template'));
-  return pods
-    .filter((pod) => textAt(pod, 'status', 'phase') === 'Running' && !runsToCompletion(pod))
-    .filter((pod) => peers.every(({ uid }) => uid !== textAt(pod, 'metadata', 'uid')))
-    .filter((pod) => namesOf(pod, null).some((name) => names.includes(name)))
-    .flatMap(claimsOfPod)
-    .flatMap(({ name, writes }) => (writes ? name : []));
-};
-
 const jobAsUser = (job: unknown) => ({
   ...endOfJob(job),
   user: `Job ${textAt(job, 'metadata', 'name')}`,
@@ -94,16 +78,14 @@ export const withClaimUsers = async (
   const found = bothFacts(...lists, (jobs, pods) => {
     // A Job and its pods have the same name as users.
     const routine = jobs.filter((job) => isRoutine(job, input.value)).map(jobAsUser);
-    const claimUsers = [...jobs.map(jobAsUser), ...pods.flatMap(podAsUser)].flatMap(
-      ({ claims, ...user }) =>
-        claims.filter(conflicts).map(({ name, writes }) => ({
-          ...user,
-          claim: name,
-          writes,
-          isRoutine: routine.some((each) => each.user === user.user),
-        })),
+    return [...jobs.map(jobAsUser), ...pods.flatMap(podAsUser)].flatMap(({ claims, ...user }) =>
+      claims.filter(conflicts).map(({ name, writes }) => ({
+        ...user,
+        claim: name,
+        writes,
+        isRoutine: routine.some((each) => each.user === user.user),
+      })),
     );
-    return { claimUsers, sharedClaims: sharedClaimsOf(pods, input.value) };
   });
-  return bothFacts(input, found, (facts, more) => ({ ...facts, ...more }));
+  return bothFacts(input, found, (facts, claimUsers) => ({ ...facts, claimUsers }));
 };

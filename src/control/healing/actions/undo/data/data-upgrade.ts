@@ -41,10 +41,9 @@ const newWriters = ({ from, to }: Templates, field: 'containers' | 'initContaine
  * Whether a new pod writes to a volume of its own. A claim that replicas share contains uploads or the like, whose
  * format no single pod changes.
  */
-const isNewMember = (pod: PodFacts, { isNew, peers, excused }: Undo): boolean => {
+const isNewMember = (pod: PodFacts, { isNew, peers }: Undo): boolean => {
   if (!isNew(pod) || pod.writableVolume === undefined) return false;
   const isShared = (claim: string): boolean =>
-    excused?.claims.includes(claim) ||
     peers.some(
       ({ uid, deleting, phase, claims }) =>
         uid !== pod.uid && !deleting && phase === 'Running' && claims.includes(claim),

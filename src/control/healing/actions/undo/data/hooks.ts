@@ -48,21 +48,13 @@ const workloadShowsMigration = ({ migrationLogs, diagnosed }: ActionFacts): bool
 const hasLittleToLose = ({ isTotalOutage, previousServes }: ActionFacts): boolean =>
   isTotalOutage === true || previousServes === true;
 
-const isExcused = (job: SeenJob, facts: ActionFacts): boolean => {
+/** Whether a Job that may have migrated data is only a reason to ask. */
+export const isExcused = (job: SeenJob, facts: ActionFacts): boolean => {
   const log = runOf(job, facts)?.log;
   if (log === 'Migrated' || workloadShowsMigration(facts)) return false;
   if (log === 'NothingToDo' || !looksLikeMigration(job)) return true;
   return job.isHook === true && hasLittleToLose(facts);
 };
-
-/** Returns the undo without the possible migrations that are only a reason to ask. */
-export const withExcuses = (undo: Undo, facts: ActionFacts): Undo => ({
-  ...undo,
-  excused: {
-    job: (job) => isExcused(job, facts),
-    claims: hasLittleToLose(facts) ? (facts.sharedClaims ?? []) : [],
-  },
-});
 
 const excusedJobs = (undo: Undo, facts: ActionFacts): readonly SeenJob[] =>
   jobsOfDeploy(undo).filter((job) => isExcused(job, facts));

@@ -37,14 +37,12 @@ export const jobsOfDeploy = (undo: Undo): readonly SeenJob[] =>
   [...(undo.skipped ?? []).map((each) => ({ ...undo, ...each })), undo].flatMap(jobsOfOneDeploy);
 
 /**
- * Names the Job or the init container that may have migrated data in one deploy. A deploy without a new image is taken
- * to have no migration.
+ * Names the init container that may have migrated data in one deploy. A deploy without a new image is taken to have no
+ * migration.
  * @param isSkipped the deploy lies between the previous template and the present one
  */
-const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined => {
-  const { from, fromMs, peers, rawTarget, excused } = undo;
-  const job = jobsOfOneDeploy(undo).findLast((each) => !excused?.job(each));
-  if (job !== undefined) return `Job ${job.name}`;
+const migratingContainer = (undo: Undo, isSkipped: boolean): string | undefined => {
+  const { from, fromMs, peers, rawTarget } = undo;
   const { newImages } = imagesOf(undo);
   const initContainer = listAt(from, 'spec', 'initContainers').find(
     (each) => newImages.includes(textAt(each, 'image')) && migrates(each),
@@ -63,15 +61,22 @@ const migrationInDeploy = (undo: Undo, isSkipped: boolean): string | undefined =
 };
 
 /**
- * Checks the templates between the previous and the present one. Their pods may be gone, so their init containers are
- * assumed to have run.
+ * Names a Job or an init container that may have migrated data for an image that an action would take away. The pods of
+ * a skipped template may be gone, so its init containers are assumed to have run.
+ * @param hasRun if the present release has not, only the skipped ones count
  */
-export const skippedMigration = (undo: Undo): string | undefined =>
-  undo.skipped?.map((each) => migrationInDeploy({ ...undo, ...each }, true)).find(Boolean);
-
-/** Names what may have migrated data for an image that an action would take away. */
-export const migrationOf = (undo: Undo): string | undefined =>
-  migrationInDeploy(undo, false) ?? skippedMigration(undo);
+export const migrationOf = (
+  undo: Undo,
+  { hasRun = true, counts = (_: SeenJob): boolean => true } = {},
+): string | undefined => {
+  const skipped = (undo.skipped ?? []).map((each) => ({ ...undo, ...each }));
+  return [...(hasRun ? [undo] : []), ...skipped]
+    .map((each) => {
+      const job = jobsOfOneDeploy(each).findLast(counts);
+      return job ? `Job ${job.name}` : migratingContainer(each, each !== undo);
+    })
+    .find(Boolean);
+};
 
 /** Clients can write into a log, so a migration there is a reason to ask and never one to refuse. */
 export const loggedMigrationWarning = ({ migrationLogs }: ActionFacts): string | undefined =>
