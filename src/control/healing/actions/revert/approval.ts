@@ -12,21 +12,18 @@ import {
   note,
   present,
 } from '../../../../base/domain/actions/approval-case.ts';
-import { readyReplicasIn, serves } from '../../../../base/domain/actions/healing.ts';
+import { readyReplicasIn } from '../../../../base/domain/actions/healing.ts';
 import { RESTARTED_BY } from '../../../../base/domain/cluster/marks.ts';
-import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { nameList } from '../../../safety/object-names.ts';
 import { whyStateful } from '../../../safety/pod-data.ts';
 import { undoStep, undoWhole } from '../../diagnose/changes/owner-command.ts';
 import { risksOf } from '../undo/risks.ts';
-import { addsSomething } from './edits.ts';
 import { exposureWarnings, settingsWarnings, unknownExposure } from './exposure.ts';
 import { fieldsText, writtenFields } from './fields.ts';
 import { gitNote } from './git.ts';
 import {
   editsOf,
   evictsStuckPods,
-  hasStartedSince,
   liveOf,
   needsRestart,
   predict,
@@ -52,23 +49,7 @@ const helmNote = (facts: RevertInput): string | undefined => {
   const { deploy, helm } = facts.revert ?? {};
   if (deploy?.origin?.kind !== 'Helm' || helm) return undefined;
   const goBack = undoWhole(undoStep(deploy, facts.workload.ref.namespace));
-  // With `--wait`, Helm waits only for Ready pods. A revert makes them Ready, so the bad upgrade would count as a
-  // success.
-  const helmMayBeWaiting =
-    facts.peers.some((pod) => serves(pod) && !hasStartedSince(pod, deploy.fromMs)) &&
-    !facts.peers.every(serves);
-  if (helmMayBeWaiting)
-    return `the previous pods still serve, and Helm may be waiting: after a revert it records the upgrade as deployed, so if you can wait, let it fail instead and, unless it rolls back itself, ${goBack}`;
-  // Helm 3 (whose writes have the operation `Update`) computes its patch on the client. So its next upgrade does not
-  // remove a field that the revert added, and in a custom resource such as a Rollout it sees no restored value at all.
-  const missesFields = editsOf(facts).some(
-    ({ owners, fields, object }) =>
-      owners[0]?.operation === 'Update' &&
-      (fields.some(addsSomething) || isUndoneByAbort(object.kind) || object.kind === 'HTTPRoute'),
-  );
-  return missesFields
-    ? `Helm's next upgrade would keep some of the restored fields, so first ${goBack}`
-    : `Helm keeps the changed values until you correct them or ${goBack}`;
+  return `Helm keeps the changed values, and may record the upgrade as deployed. Before the next upgrade, ${goBack}`;
 };
 
 /** Words a clause with the names of the workloads that pass `test`; `false` if none does. */

@@ -110,7 +110,7 @@ const identityOf = (item: unknown): string =>
  * Whether the healthy side has a field or list item that the changed side lacks. A client-side deploy tool removes only
  * what its last manifest had, so it would keep such an addition.
  */
-export const addsSomething = ({ changed, healthy }: Omit<Field, 'path'>): boolean => {
+const addsSomething = ({ changed, healthy }: Omit<Field, 'path'>): boolean => {
   if (healthy === undefined || changed === undefined) return healthy !== undefined;
   if (Array.isArray(healthy) && Array.isArray(changed))
     return healthy.some((item) =>

@@ -124,7 +124,7 @@ describe('pods that exit before they are Ready', () => {
   it.each<[Situation, boolean]>([
     [{ job: {} }, true],
     [{ job: {}, now: 610 }, false],
-    [{ job: { status: FAILED }, grace: '5m' }, false],
+    [{ job: { status: FAILED, metadata: { name: 'smoke-test' } }, grace: '5m' }, false],
     [{ grace: '5m' }, false],
   ])('%j: a request for approval waits %s', (situation, expected) => {
     expect(waits({ ...factsOf(situation), needsApproval: true })).toBe(expected);
