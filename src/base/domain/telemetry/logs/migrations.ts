@@ -31,6 +31,9 @@ const APPLIED_STEP: Readonly<Record<string, RegExp>> = {
 const ANNOUNCED =
   /\b(run(ning)?|ran|appl(y|ying|ied)|start(ing|ed)|perform(ing|ed)|execut(ing|ed)|finished|completed) (\w+ ){0,3}migrations?\b|\bmigrations? (\w+ ){0,2}(complete|done|finished|succe|applied|started|ran)|\bmigrat(ing|ed)\b|\b(upgrad|updat|convert)(ing|ed|e) (the )?(database|db|schema)\b|\b(database|db|schema) (\w+ )?upgraded?\b/i;
 
+/** An error may tell the user how to migrate, as in `then run 'app db upgrade'`. That announces nothing. */
+const ADVISED_COMMAND = /\b(run|execute|use):? (['"`]).{1,200}?\2/gi;
+
 /** `no pending migrations`, `nothing to migrate`, `schema is up to date` */
 const NOTHING_TO_DO =
   /\b(no|0) (\w+ ){0,2}migrations?\b|nothing to (migrate|apply)|\b(schema|database|db|migrations?|already)\b.{0,60}\bup[ -]to[ -]date|skipp(ing|ed) (\w+ )?migrations?|migrat.{0,60}(no change|performed=0)/i;
@@ -50,7 +53,8 @@ export const migrationResult = (log: string): MigrationResult | undefined => {
 
 export const showsMigration = (log: string): boolean => {
   const result = migrationResult(log);
-  return result ? result === 'Migrated' : linesOf(log).some((line) => ANNOUNCED.test(line));
+  if (result) return result === 'Migrated';
+  return linesOf(log).some((line) => ANNOUNCED.test(line.replace(ADVISED_COMMAND, '')));
 };
 
 /** Classifying a line is costly, and an error of this kind repeats. */

@@ -126,7 +126,11 @@ const doubtAboutRelease = (facts: ActionFacts<RollbackParams>): Clause | null =>
   const { verdict, check, text } = verdictOn(facts);
   const reason = isCompeting(check) ? 'OtherCause' : 'NoContrast';
   if (verdict === 'Pending') {
-    const unproven = facts.needsApproval === true && `the release is not proven bad yet: ${text}`;
+    const why =
+      check === 'SlowStart'
+        ? 'its new pods exit before they are Ready, but may only be waiting for something, such as a database'
+        : text;
+    const unproven = facts.needsApproval === true && `the release is not proven bad yet: ${why}`;
     return because(reason, riskOfWaiting(facts) ?? unproven);
   }
   if (facts.isUnconfirmed && facts.needsApproval && facts.evidence?.deadlock === undefined)

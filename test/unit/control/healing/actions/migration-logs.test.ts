@@ -25,6 +25,7 @@ it.each([
 
 it.each([
   'INFO  [alembic.runtime.migration] Will assume transactional DDL.',
+  "Detected out-of-date database schema. Take a backup, then run 'app db upgrade <uri>' to migrate your database.",
   'Running migrations:\n  No migrations to apply.',
   'Successfully validated 7 migrations\nSchema "public" is up to date. No migration necessary.',
   'Running database migrations\nNothing to migrate.',
