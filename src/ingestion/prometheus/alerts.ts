@@ -11,7 +11,7 @@ import {
 } from '../../base/domain/telemetry/polled.ts';
 import { beginningOf, hasCredential, redact } from '../../base/domain/text/redact.ts';
 import { ApiFailure, halvesOf, type JsonApi, nullIfTooLarge } from './http-api.ts';
-import { literally, quoted } from './promql.ts';
+import { anyOf } from './promql.ts';
 import { TRUSTED_NAMESPACES } from './settings.ts';
 import type { Labels, SeriesFilter } from './source.ts';
 
@@ -101,9 +101,7 @@ type Request = (
 ) => Promise<readonly ReadAlert[]>;
 
 const matchersOf = (values: Parameters<Request>[0]): readonly string[] =>
-  Object.entries(values).map(
-    ([label, names]) => `${label}=~${quoted(names.map(literally).join('|'))}`,
-  );
+  Object.entries(values).map(([label, names]) => `${label}=~${anyOf(names)}`);
 
 const vectorSchema = z.object({
   data: z.object({

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The queries for some backends of a proxy. They leave out buckets and other backends, so each has few rows. */
 import {
+  anyOf,
   asPart,
   equalTo,
-  literally,
   MAX_QUERY_BYTES,
   OLDEST,
   quoted,
   scrapedIn,
   select,
   seriesLabels,
-  TIME,
   targetLabels,
+  TIME,
   withoutCopies,
 } from './promql.ts';
 import type { DeclaredRequests, Requests, SeriesFilter } from './source.ts';
@@ -33,7 +33,7 @@ const waysOf = ({ source, namespace, names }: Backends, filter: SeriesFilter): s
   const values = names.map((name) =>
     declaration?.namespace ? name.slice(name.indexOf('/') + 1) : name,
   );
-  const named = (label: string): string => `${label}=~${quoted(values.map(literally).join('|'))}`;
+  const named = (label: string): string => `${label}=~${anyOf(values)}`;
   const own = declaration?.requests?.backend
     ? declaration.requests.backend.map((label) => [named(label)])
     : subject.map((place) => [`${place.namespace}=${quoted(namespace)}`, named(place.name)]);

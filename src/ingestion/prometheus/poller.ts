@@ -107,11 +107,7 @@ export class PrometheusPoller {
     queues: readonly WatchedQueue[],
     nowMs: UnixMs,
   ): Promise<readonly QueueReading[]> {
-    let readings: readonly QueueReading[] = [];
-    await this.#once('queues', async () => {
-      readings = await this.#queues.read(queues, nowMs - SETTLE_MS);
-    });
-    return readings;
+    return (await this.#once('queues', () => this.#queues.read(queues, nowMs - SETTLE_MS))) ?? [];
   }
 
   /** Reads Helm's revisions and the changes of Secrets. Returns none while an earlier call is still reading. */
@@ -119,11 +115,8 @@ export class PrometheusPoller {
     namespaces: readonly string[],
     nowMs: UnixMs,
   ): Promise<readonly ObservedChange[]> {
-    let changes: readonly ObservedChange[] = [];
-    await this.#once('secrets', async () => {
-      changes = await this.#secrets.read(namespaces, nowMs - SETTLE_MS);
-    });
-    return changes;
+    const read = () => this.#secrets.read(namespaces, nowMs - SETTLE_MS);
+    return (await this.#once('secrets', read)) ?? [];
   }
 
   /** What was found, and what went wrong. */
@@ -179,11 +172,11 @@ export class PrometheusPoller {
     return this.#found?.has(part) ?? this.#problem !== null;
   }
 
-  async #once(key: Task, work: () => Promise<void>): Promise<void> {
-    if (this.#running.has(key)) return;
+  async #once<T>(key: Task, work: () => Promise<T>): Promise<T | undefined> {
+    if (this.#running.has(key)) return undefined;
     this.#running.add(key);
     try {
-      await work();
+      return await work();
     } finally {
       this.#running.delete(key);
     }

@@ -60,6 +60,9 @@ export const quoted = (text: string): string => JSON.stringify(text.toWellFormed
 /** Writes a regular expression that matches only this text. */
 export const literally = (text: string): string => text.replace(/[\\.+*?()|[\]{}^$]/g, '\\$&');
 
+/** Writes the literal of a regular expression that matches only these texts. */
+export const anyOf = (names: readonly string[]): string => quoted(names.map(literally).join('|'));
+
 /** Writes matchers for labels with exactly these values. The names must be valid. */
 export const equalTo = (labels: Labels): readonly string[] =>
   Object.entries(labels).map(([name, value]) => `${name}=${quoted(value)}`);
@@ -68,8 +71,7 @@ export const equalTo = (labels: Labels): readonly string[] =>
 export const matching = (matchers: readonly Matcher[]): string =>
   matchers.map(([label, operator, pattern]) => label + operator + quoted(pattern)).join();
 
-const absentOrAnyOf = (names: readonly string[]): string =>
-  quoted(['', ...names].map(literally).join('|'));
+const absentOrAnyOf = (names: readonly string[]): string => anyOf(['', ...names]);
 
 /** Writes matchers for the series that were scraped in one of some namespaces, or in none. */
 export const scrapedIn = (namespaces: readonly string[]): readonly string[] =>
@@ -121,7 +123,7 @@ const inNamespaces = ({ subject }: Source, namespaces: readonly string[]): strin
   const labels = unique(subject.flatMap(({ namespace }) => namespace ?? []));
   const absent = (some: readonly string[]): string[] => some.map((label) => `${label}=""`);
   const names = namespaces.filter((name) => name !== '');
-  const pattern = quoted(names.map(literally).join('|'));
+  const pattern = anyOf(names);
   const named = labels.map((label, at) => [`${label}=~${pattern}`, ...absent(labels.slice(0, at))]);
   return [...(names.length > 0 ? named : []), ...(namespaces.includes('') ? [absent(labels)] : [])];
 };

@@ -6,7 +6,7 @@ import { NO_CALLEE, NOT_OUTGOING, STATUS_LABELS, withBuiltIn } from '../declared
 import { namesOf } from '../declared/declaration.ts';
 import { readDeclarations, unitInName } from '../declared/setting.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
-import { equalTo, literally, matching, ORIGINS, quoted, select } from './promql.ts';
+import { anyOf, equalTo, matching, ORIGINS, select } from './promql.ts';
 import { queryAt } from './query-api.ts';
 import type { SeriesFilter } from './source.ts';
 
@@ -37,7 +37,7 @@ export const readProposals = async (
   { matchLabels, declaredMetrics = [] }: SeriesFilter,
   atMs: UnixMs,
 ): Promise<readonly ProposedMetric[]> => {
-  const names = quoted(namespaces.slice(0, MAX_NAMESPACES).map(literally).join('|'));
+  const names = anyOf(namespaces.slice(0, MAX_NAMESPACES));
   const shared = [
     `__name__=~"${CANDIDATE}"`,
     matching([...NOT_OUTGOING, ...NO_CALLEE]),

@@ -13,7 +13,7 @@ import {
   type WatchedQueue,
 } from '../../base/domain/telemetry/queue.ts';
 import { ApiFailure, type JsonApi } from './http-api.ts';
-import { asPart, equalTo, literally, MAX_QUERY_BYTES, PART, quoted, select } from './promql.ts';
+import { anyOf, asPart, equalTo, MAX_QUERY_BYTES, PART, quoted, select } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
 import { formsOf, type QueueForm } from './queue-exporters.ts';
 import type { SeriesFilter } from './source.ts';
@@ -25,8 +25,6 @@ const OR = ' or ';
 interface Candidate extends QueueForm {
   readonly origin: readonly string[];
 }
-
-const anyOf = (names: readonly string[]): string => quoted(names.map(literally).join('|'));
 
 /** Only series that were scraped in the namespace count, and those that a trusted exporter reports for it. */
 const originsOf = (namespace: string, { trustedNamespaces, matchLabels }: SeriesFilter) => {

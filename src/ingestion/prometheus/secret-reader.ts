@@ -7,17 +7,7 @@
 import type { ObservedChange } from '../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { ApiFailure, halvesOf, type JsonApi } from './http-api.ts';
-import {
-  APART,
-  asPart,
-  equalTo,
-  literally,
-  MAX_QUERY_BYTES,
-  PART,
-  quoted,
-  select,
-  TIME,
-} from './promql.ts';
+import { APART, anyOf, asPart, equalTo, MAX_QUERY_BYTES, PART, select, TIME } from './promql.ts';
 import { queryAt, type Row } from './query-api.ts';
 import type { Selector, SeriesFilter } from './source.ts';
 
@@ -34,8 +24,6 @@ const CREATED = 'kube_secret_created';
 const VERSION = `kube_secret_metadata_resource_version{secret!~"${HELM_PREFIX}.*"}`;
 /** Any pod can expose such a series, and the names end up in commands. */
 const NAME = /^[a-z\d][a-z\d.-]{0,252}$/;
-
-const anyOf = (names: readonly string[]): string => quoted(names.map(literally).join('|'));
 
 /** Only series that have the namespace's own label count, and those that a trusted exporter reports for it. */
 const originsOf = (namespaces: readonly string[], filter: SeriesFilter) => {
@@ -82,7 +70,11 @@ const secretChange = (namespace: string, name: string) =>
   }) as const;
 
 /** The creation of a Secret, or the revision that it stores. */
-const creationOf = (namespace: string, { labels, value }: Row, scrapedMs: UnixMs) => {
+const creationOf = (
+  namespace: string,
+  { labels, value }: Row,
+  scrapedMs: UnixMs,
+): ObservedChange => {
   const [secret = '', atMs] = [labels['secret'], Math.min(1_000 * value, scrapedMs)];
   const [, name, revision] = /^sh\.helm\.release\.v1\.(.+)\.v([1-9]\d{0,8})$/.exec(secret) ?? [];
   if (name === undefined)
@@ -172,7 +164,7 @@ export class SecretReader {
       }));
     const creations = created
       .map((row) => creationOf(namespace, row, scrapedMs))
-      .sort((a, b) => a.atMs - b.atMs);
+      .sort((a, b) => a.atMs - b.atMs || Number(a.fields[0]?.to) - Number(b.fields[0]?.to) || 0);
     // Revisions come first, so that a Secret finds the one that it belongs to.
     const isRelease = ({ kind }: ObservedChange): boolean => kind === 'Release';
     return [

@@ -27,7 +27,7 @@ export interface DeploySpan extends Deployer {
 }
 
 /** The revision of a Helm release before a deploy, and the one that the deploy has made. */
-export interface HelmRevisions {
+interface HelmRevisions {
   readonly from: number;
   readonly to: number;
 }

@@ -180,22 +180,17 @@ export class ChangeLog {
 
   /** Returns whether a polled change is in the log or was dropped from it. The entry of a Release is brought up to date. */
   #isKnown(change: ObservedChange): boolean {
-    const { kind, object, fields, atMs, earliestMs, knownUntilMs } = change;
-    const newest = this.#newestOf(object);
-    const [revision = 0, newestRevision = 0] = [fields, newest?.change.fields].map((each) =>
-      Number(each?.[0]?.to),
-    );
-    if (kind === 'Release' && knownUntilMs !== undefined)
-      for (const entry of this.#entries.in(object.namespace))
-        if (keyOf(entry.change.object) === keyOf(object) && entry.change.atMs === atMs)
-          entry.change = { ...entry.change, knownUntilMs };
-    if (atMs <= this.#entries.droppedMs(object.namespace, kind)) return true;
-    const newestMs = newest?.change.atMs ?? -Infinity;
-    if (kind === 'Release')
-      return atMs < newestMs || (atMs === newestMs && revision <= newestRevision);
+    const { kind, object, atMs, earliestMs } = change;
+    const entries = this.#entries
+      .in(object.namespace)
+      .filter((each) => keyOf(each.change.object) === keyOf(object));
+    const same = entries.find((each) => each.change.atMs === atMs);
+    if (same && kind === 'Release') same.change = change;
+    const newest = entries.at(-1)?.change;
     // A Secret that is created again shows as an update too, whose entry may be dated by the scrape before.
-    const isRecreated = earliestMs === undefined && newest?.change.operation === 'Updated';
-    return isRecreated || atMs <= newestMs;
+    if (kind === 'Secret' && earliestMs === undefined && newest?.operation === 'Updated')
+      return true;
+    return atMs <= Math.max(newest?.atMs ?? 0, this.#entries.droppedMs(object.namespace, kind));
   }
 
   #seeSecret(seen: ObservedChange, consumers: readonly Consumer[]): void {
