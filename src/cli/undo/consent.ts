@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Shows the preview of a rollback, and gets the approver's consent to it and to each of its risks. */
+import { rowOf } from '../../control/healing/actions/revert/difference.ts';
+import type { Part } from '../../control/healing/actions/revert/fields.ts';
 import { textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';
-import { differenceText } from './differences.ts';
 import { isSecret, objectText, type Previewed } from './preview.ts';
 
 const namesOf = (objects: readonly Previewed[]): string => objects.map(objectText).join(', ');
@@ -15,6 +16,13 @@ export const conflictsIn = (preview: readonly Previewed[]) =>
 export const untouchedIn = (preview: readonly Previewed[]) =>
   preview.filter(({ effect, isOutOfBounds }) => isOutOfBounds && effect === 'none');
 
+const differenceText = (part: Part, object: Previewed): string => {
+  const { now, after } = rowOf(part);
+  return isSecret(object) || now === undefined
+    ? `${part.path} changes`
+    : `${part.path}: ${JSON.stringify(now)} -> ${JSON.stringify(after)}`;
+};
+
 export const previewLines = (preview: readonly Previewed[]): readonly string[] => {
   const written = preview.filter(({ effect }) => effect !== 'none');
   const untouched = untouchedIn(preview);
@@ -22,7 +30,7 @@ export const previewLines = (preview: readonly Previewed[]): readonly string[] =
   return [
     ...written.flatMap((object) => [
       `${object.effect} ${objectText(object)}`,
-      ...(object.differences ?? []).map((each) => `- ${differenceText(each, isSecret(object))}`),
+      ...(object.differences ?? []).map((each) => `- ${differenceText(each, object)}`),
     ]),
     written.length === 0 && 'No object differs from that revision.',
     untouched.length > 0 && `The same in both revisions, and not written: ${namesOf(untouched)}.`,

@@ -3,13 +3,13 @@
  * Finds out what `helm rollback` would do to the cluster. Helm's own `--dry-run` builds no object, so each goes through
  * a server-side dry run here.
  */
+import { type Part, partsOf } from '../../control/healing/actions/revert/fields.ts';
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { groupPath, objectPath, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { parseManifest } from '../verify/documents.ts';
-import { type Difference, differencesOf } from './differences.ts';
 import type { StoredRelease } from './helm.ts';
 
 export interface ReleaseObject {
@@ -25,7 +25,7 @@ export interface Previewed extends ReleaseObject {
   /** Helm gets no permission for it, so only its manifests were compared. */
   readonly isOutOfBounds: boolean;
   readonly live?: unknown;
-  readonly differences?: readonly Difference[];
+  readonly differences?: readonly Part[];
   /** The other field managers whose values would be overwritten. */
   readonly conflicts?: readonly string[];
 }
@@ -39,6 +39,15 @@ interface Context {
 
 /** Most charts put their version on every object. It has no effect, so it may stay on one that is not written. */
 const VERSION_LABEL = /^metadata\.labels\.((helm\.sh\/)?chart|app\.kubernetes\.io\/version)$/;
+
+const BOOKKEEPING = /^(status|metadata\.(managedFields|resourceVersion|generation))($|[.[])/;
+
+/** In a manifest, `null` is the same as a missing field. */
+export const differencesOf = (now: unknown, after: unknown): readonly Part[] =>
+  partsOf('', now, after).filter(
+    ({ path, changed, healthy }) =>
+      !BOOKKEEPING.test(path) && (changed ?? healthy ?? null) !== null,
+  );
 
 export const objectText = ({ type, name }: ReleaseObject): string => `${type.kind} ${name}`;
 export const isSecret = ({ type }: ReleaseObject): boolean =>
@@ -127,7 +136,7 @@ const restored = async (
   const { after, conflicts } = await applied(context, object);
   if (live === null) return { ...object, isOutOfBounds: false, effect: 'create' };
   // A dry run removes only fields that were applied on the server side.
-  const removed = context.isServerSide ? [] : edited.filter((each) => each.after === undefined);
+  const removed = context.isServerSide ? [] : edited.filter((each) => each.healthy === undefined);
   const differences = [...differencesOf(live, after), ...removed];
   const effect = differences.length > 0 ? 'change' : 'none';
   return { ...object, isOutOfBounds: false, effect, live, differences, conflicts };

@@ -3,8 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import { BUILT_IN_EDIT, refusalsOf, rulesFor } from '../../../src/cli/undo/bounds.ts';
 import { expectConsent, previewLines, withoutSecrets } from '../../../src/cli/undo/consent.ts';
-import { differencesOf } from '../../../src/cli/undo/differences.ts';
-import type { Previewed } from '../../../src/cli/undo/preview.ts';
+import { differencesOf, type Previewed } from '../../../src/cli/undo/preview.ts';
 import { isWriteInBounds } from '../../../src/cli/undo/relay.ts';
 import { revisionsFor } from '../../../src/cli/undo/revisions.ts';
 

@@ -15,7 +15,7 @@ import { textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../kubernetes/objects/replica-owner.ts';
 import { placeOf } from './adapters.ts';
 import { isDeleted, isLastApplied, type ObjectEdit, patchOf, type Side } from './edits.ts';
-import { checksumAt, entriesOf } from './fields.ts';
+import { checksumAt, entriesOf, type Part } from './fields.ts';
 
 /** The most differing lines for which a diff is computed. Its cost grows with the square of their number. */
 const MAX_CHANGED_LINES = 400;
@@ -156,21 +156,22 @@ const harmlessLines = (path: string, now: string, after: string) => {
     : {};
 };
 
-/** Builds the rows of the table. A row with only a `path` names the field and hides its values. */
+/** Builds a row of the table. A row with only a `path` names the field and hides its values. */
+export const rowOf = ({ path, changed, healthy }: Part): FieldDifference => {
+  const now = valueText(changed);
+  const after = valueText(healthy);
+  if ([now, after].some((each) => each && isConfidential(path, each)))
+    return now && after ? { path, ...harmlessLines(path, now, after) } : { path };
+  // If the field exists on only one side, there is nothing to compare, and the other side is `null`.
+  const shown = now && after ? changedLines(now, after) : { now, after };
+  const isLong = Object.values(shown ?? {}).some(
+    (each) => each && each.length > MAX_VALUE.shownLength,
+  );
+  return isLong ? { path } : { path, ...shown };
+};
+
 const fieldsOf = (edit: ObjectEdit): readonly FieldDifference[] =>
-  entriesOf(edit).map(({ path, changed, healthy }) => {
-    if (isDeleted(edit)) return { path };
-    const now = valueText(changed);
-    const after = valueText(healthy);
-    if ([now, after].some((each) => each && isConfidential(path, each)))
-      return now && after ? { path, ...harmlessLines(path, now, after) } : { path };
-    // If the field exists on only one side, there is nothing to compare, and the other side is `null`.
-    const shown = now && after ? changedLines(now, after) : { now, after };
-    const isLong = Object.values(shown ?? {}).some(
-      (each) => each && each.length > MAX_VALUE.shownLength,
-    );
-    return isLong ? { path } : { path, ...shown };
-  });
+  entriesOf(edit).map((part) => (isDeleted(edit) ? { path: part.path } : rowOf(part)));
 
 /** Returns the difference of each object. `lines` is `null` for an object that the user may not read. */
 export const differencesOf = (
