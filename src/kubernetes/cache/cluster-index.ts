@@ -378,10 +378,6 @@ export class ClusterIndex implements ClusterState {
     return this.#owned.forced();
   }
 
-  replicaSetCount(workloadUid: string): number {
-    return this.#owned.replicaSetCount(workloadUid);
-  }
-
   podsOf(workloadUid: string): readonly ObservedPod[] {
     const pods = this.#owned.of(workloadUid);
     const { ref, isInferred } = this.#byUid.get(workloadUid) ?? {};

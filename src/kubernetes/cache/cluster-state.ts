@@ -202,7 +202,6 @@ export interface ClusterState {
   forcedPods(): readonly ObservedPod[];
   /** The pods that a workload owns, directly or through its ReplicaSets. */
   podsOf(workloadUid: string): readonly ObservedPod[];
-  replicaSetCount(workloadUid: string): number;
   /** The Services of all namespaces that select pods; each the same object until it changes. */
   services(): readonly ServiceFacts[];
   /** Whether these resources of a namespace are being watched, so that what is missing does not exist. */

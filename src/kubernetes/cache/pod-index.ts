@@ -118,10 +118,6 @@ export class PodIndex {
     return [...direct, ...sets.flatMap((set) => this.#read(this.#controlled.of(set)))];
   }
 
-  replicaSetCount(workloadUid: string): number {
-    return [...this.#replicaSetsOf.of(workloadUid)].length;
-  }
-
   /** Stores the current version of a pod. @returns false when no field that is read has changed */
   put(pod: ObservedPod): boolean {
     const { uid, controller, annotations, labels } = pod.facts;

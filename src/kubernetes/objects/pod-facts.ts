@@ -449,15 +449,13 @@ const updateFacts = (raw: unknown, kind: string): UpdateFacts => {
 
 const progressFacts = (
   raw: unknown,
-): Pick<WorkloadFacts, 'createFailure' | 'progressDeadlineMs' | 'revisionHistoryLimit'> => {
+): Pick<WorkloadFacts, 'createFailure' | 'progressDeadlineMs'> => {
   const failure = listAt(raw, 'status', 'conditions').find(
     (each) => textAt(each, 'status') === 'True' && textAt(each, 'reason') === 'FailedCreate',
   );
   const createFailure = messageOf(failure).slice(0, MAX_STATUS_MESSAGE);
   const progressDeadlineMs = 1_000 * countAt(raw, 0, 'spec', 'progressDeadlineSeconds');
-  const revisionHistoryLimit = countAt(raw, 10, 'spec', 'revisionHistoryLimit');
   return {
-    ...(revisionHistoryLimit < 10 && { revisionHistoryLimit }),
     ...(failure !== undefined && { createFailure }),
     ...(progressDeadlineMs > 0 && { progressDeadlineMs }),
   };

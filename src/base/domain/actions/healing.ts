@@ -304,8 +304,6 @@ export interface WorkloadFacts {
   readonly createFailure?: string;
   /** Missing if the manifest sets no deadline. */
   readonly progressDeadlineMs?: number;
-  /** Only if it is below the default. */
-  readonly revisionHistoryLimit?: number;
   readonly cron?: CronFacts;
   /** For a watched StatefulSet: the database that it runs, if recognized. */
   readonly store?: RecognizedStore;

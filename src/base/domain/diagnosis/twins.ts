@@ -6,9 +6,6 @@
 import { imagesIn, isHomeostatChange, isRestartOnly, type ObservedChange } from './change.ts';
 import { changesSamePart, isSameDeploy } from './deploy.ts';
 
-/** What the changes of two pod templates have in common. */
-export type Likeness = 'Variable' | 'Image';
-
 const isRelease = (change: ObservedChange): boolean =>
   change.kind === 'Template' &&
   change.operation === 'Updated' &&
@@ -44,11 +41,11 @@ const hasAllImages = (change: ObservedChange, other: ObservedChange): boolean =>
   return images.length > 0 && images.every((each) => overlap(each, names));
 };
 
-/** Returns how `other` has changed another workload like `change`; `undefined` if it has not, or in another deploy. */
-export const likenessOf = (change: ObservedChange, other: ObservedChange): Likeness | undefined => {
-  if (!isRelease(change) || !isRelease(other) || changesSamePart(change, other)) return undefined;
-  if (!isSameDeploy(change, other)) return undefined;
-  if (overlap(variablesIn(change), variablesIn(other))) return 'Variable';
+/** Returns whether the deploy of `change` has given another workload the same new image or changed variable. */
+export const areAlike = (change: ObservedChange, other: ObservedChange): boolean => {
+  if (!isRelease(change) || !isRelease(other) || changesSamePart(change, other)) return false;
+  if (!isSameDeploy(change, other)) return false;
+  if (overlap(variablesIn(change), variablesIn(other))) return true;
   // One image in common is not enough, since unrelated programs share the image of a sidecar.
-  return hasAllImages(change, other) || hasAllImages(other, change) ? 'Image' : undefined;
+  return hasAllImages(change, other) || hasAllImages(other, change);
 };

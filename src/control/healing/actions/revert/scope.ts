@@ -32,7 +32,7 @@ import {
   isDuring,
   isSameDeployer,
 } from '../../../../base/domain/diagnosis/deploy.ts';
-import { likenessOf } from '../../../../base/domain/diagnosis/twins.ts';
+import { areAlike } from '../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
@@ -77,7 +77,7 @@ const isRelease = (change: ObservedChange): boolean =>
 const isScaledBack = ({ kind, fields }: ObservedChange): boolean =>
   kind === 'Replicas' && fields[0]?.from === '0';
 
-export const isSameChange = (a: ObservedChange, b: ObservedChange): boolean =>
+const isSameChange = (a: ObservedChange, b: ObservedChange): boolean =>
   a.atMs === b.atMs && changesSamePart(a, b);
 
 export const changesWorkload = (
@@ -234,7 +234,7 @@ export class Scope {
   /** Whether the revision has given a workload the suspect's new image or changed variable. */
   isChangedAlike(workload: WorkloadFacts): boolean {
     return this.suspected.changes.some(
-      (each) => changesWorkload(each, workload) && likenessOf(this.suspect.change, each),
+      (each) => changesWorkload(each, workload) && areAlike(this.suspect.change, each),
     );
   }
 

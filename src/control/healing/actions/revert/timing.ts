@@ -135,9 +135,7 @@ const stopsPodsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
 /** Whether the symptoms may be only the downtime of a rollout that stops its pods first. */
 const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const { state, symptoms } = scope.context;
-  const templates = scope.deploys
-    .flatMap(({ changes }) => changes)
-    .filter(({ kind }) => kind === 'Template');
+  const templates = scope.deployed.filter(({ kind }) => kind === 'Template');
   return state.workloads(scope.first.ref.namespace).some((workload) => {
     const { ref } = workload;
     if (!stopsPodsFirst(workload) || !templates.some((each) => changesWorkload(each, workload)))
@@ -237,14 +235,14 @@ const harmsUsers = (scope: Scope, nowMs: UnixMs): boolean => {
 };
 
 /** New pods often fail until a Job of their revision has ended. */
-const hasRunningJob = ({ context, first, suspected, deploys }: Scope): boolean =>
-  context.state.changes.jobs
-    .in(first.ref.namespace)
+const hasRunningJob = (scope: Scope): boolean =>
+  scope.context.state.changes.jobs
+    .in(scope.first.ref.namespace)
     .some(
       ({ createdMs, endedMs }) =>
         endedMs === undefined &&
-        createdMs > suspected.fromMs - JOB_LEAD_MS &&
-        createdMs < (deploys.at(-1) ?? suspected).toMs + TRANSIENT_MS,
+        createdMs > scope.suspected.fromMs - JOB_LEAD_MS &&
+        createdMs < lastDeployMs(scope) + TRANSIENT_MS,
     );
 
 /**

@@ -148,9 +148,8 @@ const propose: Remedy['propose'] = (problem, steps) => {
   const { changes: context, pendingAction = '', releaseVerdict, suspects = [] } = problem;
   const rollbackSteps = steps.filter(({ action }) => restoresTemplate(action));
   const diagnosed = diagnosedRollbacks(problem, rollbackSteps);
-  // Only a rollback that needs no approval overtakes an open request.
-  if (isUndo(pendingAction)) return onlyAutomatic(diagnosed);
-  if (context === undefined) return diagnosed;
+  // Beside an open request, the ladder keeps only a rollback that needs no approval.
+  if (context === undefined || isUndo(pendingAction)) return diagnosed;
   const revert = steps.find(({ action }) => context.storesValues && restoresObjects(action));
   // A revert that has made things worse looks like a bad release. A rollback would take back only a part of it.
   const takeBack = revert ? takingBack(problem, revert, context) : [];

@@ -7,7 +7,7 @@ import type { Fact } from '../../../../../base/domain/actions/fact.ts';
 import type { Plan } from '../../../../../base/domain/actions/healing.ts';
 import { isRestartOnly, type ObservedChange } from '../../../../../base/domain/diagnosis/change.ts';
 import { changesSamePart } from '../../../../../base/domain/diagnosis/deploy.ts';
-import { likenessOf } from '../../../../../base/domain/diagnosis/twins.ts';
+import { areAlike } from '../../../../../base/domain/diagnosis/twins.ts';
 import { beganAtMs } from '../../../../../base/domain/evidence/evidence.ts';
 import { suspectRows } from '../../../diagnose/assessment/assessment.ts';
 import { raisesOn } from '../../../diagnose/release/lost-limit.ts';
@@ -21,7 +21,7 @@ import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
 const twinsOf = (release: ObservedChange, log: readonly ObservedChange[]): readonly string[] => {
   const edits = log.filter((each) => !isRestartOnly(each));
   return edits
-    .filter((each) => likenessOf(release, each))
+    .filter((each) => areAlike(release, each))
     .filter((each) => !edits.some((next) => changesSamePart(next, each) && next.atMs > each.atMs))
     .map(({ object }) => `${object.kind} ${object.name}`);
 };
