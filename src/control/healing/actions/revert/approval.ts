@@ -136,6 +136,10 @@ export const whyAsk = (facts: RevertInput): Clauses => {
   const earlier = earlierReverts(facts).findLast(
     ({ actedAtMs, phase }) => actedAtMs !== null && phase !== 'Blocked',
   );
+  const { true: intended = [], false: doubts = [] } = Object.groupBy(
+    doubtsOf(facts, earlier?.name),
+    ({ reason }) => String(reason === 'MayBeIntended'),
+  );
   // A text that is too long is truncated at its end, so the risks come first.
   const rest = [
     because(
@@ -143,12 +147,13 @@ export const whyAsk = (facts: RevertInput): Clauses => {
       aboutWorkloads(facts, isInterrupted, (names) => `no pod of ${names} is Ready meanwhile`),
     ),
     because('GitConsent', gitNote(facts)),
-    ...doubtsOf(facts, earlier?.name),
+    ...doubts,
     ...[...(revert?.notes ?? []), ...consequencesOf(facts), helmNote(facts)].map(note),
   ];
   const exposure = [
     ...editsOf(facts).flatMap((each) => exposureWarnings(each, liveOf(facts, each))),
     unknownExposure(facts),
+    ...intended,
   ];
   const maxFieldsLength = Math.max(
     MAX_LENGTH.fields,

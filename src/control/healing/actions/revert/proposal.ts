@@ -116,7 +116,7 @@ const withdrawnPages = ({ context }: Scope): string | false => {
   const { status } = outage?.shift ?? outage ?? {};
   return (
     status !== undefined &&
-    `requests get status ${status}: if the deploy was meant to deny them, or to remove or move these pages, the undo lets them through again`
+    `the requests that get status ${status} are let through again, although the deploy may be meant to deny them, or to remove or move their pages`
   );
 };
 
