@@ -80,7 +80,9 @@ describe('a deploy with a bad setting', () => {
     const stage = await upgrade(await chart(options), 'web:2');
     expect(stage.records.map(({ spec }) => spec.revert.helm.release)).toEqual(['store']);
     stage.kill();
-    expect([phasesOf(await stage.run(60)), stage.changed]).toEqual([['AwaitingApproval'], []]);
+    expect([phasesOf(await stage.run(60)), stage.changed], stage.records[0].status.message).toEqual(
+      [['AwaitingApproval'], []],
+    );
   });
 
   it.each([

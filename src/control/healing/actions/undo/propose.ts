@@ -103,13 +103,15 @@ const forWholeRevision = (
     ({ action, phase }) => isUndo(action) && phase === 'Rejected',
   );
   if (wasRejected && history.length > 0) return onlyAutomatic(history);
-  if (whole === undefined) return history;
   // Previous pods with the new settings have never run. They are the last way out only if a workload that no action
   // can restore, such as a CronJob, needs those settings.
   const mayAskForHalf =
+    !writers.revert ||
     !scope.changesSettings() ||
-    whole.revert?.dependents?.some(({ workload }) => !isHealable(workload.kind));
-  if (whole.revert?.refusal) return [...(mayAskForHalf ? history : onlyAutomatic(history)), whole];
+    whole?.revert?.dependents?.some(({ workload }) => !isHealable(workload.kind));
+  const half = mayAskForHalf ? history : onlyAutomatic(history);
+  if (whole === undefined) return half;
+  if (whole.revert?.refusal) return [...half, whole];
   // The release has no verdict of its own if Kubernetes has named the cause, such as a missing image.
   const { releaseVerdict = scope.changesSettings() ? 'Suspect' : 'Cause' } = problem;
   const proven = releaseVerdict === 'Cause' ? onlyAutomatic(history) : [];
