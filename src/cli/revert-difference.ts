@@ -22,8 +22,8 @@ export const readDifference = async (
       problem: `you may not read Secret ${operator}/${secret.name}, which has the values; the shared console shows them to everyone who may read the changed objects`,
     };
   // Loaded only here, so that the other commands start quickly.
-  const { storedEntry } = await import('../control/healing/actions/revert/value-store.ts');
-  const { differencesOf } = await import('../control/healing/actions/revert/difference.ts');
+  const { storedEntry } = await import('../control/healing/actions/undo/revert/value-store.ts');
+  const { differencesOf } = await import('../control/healing/actions/undo/revert/difference.ts');
   const entry = storedEntry(textsAt(await cluster.get(KINDS.secrets, secret), 'data'), action);
   if (entry === undefined)
     return {

@@ -16,7 +16,7 @@ import { withArgoHub } from '../control/gitops/argo-hub.ts';
 import type { GitHosts } from '../control/gitops/git-host.ts';
 import { createGitHosts } from '../control/gitops/hosts/listed-hosts.ts';
 import { actions as remedies } from '../control/healing/actions/index.ts';
-import { ValueStore } from '../control/healing/actions/revert/value-store.ts';
+import { ValueStore } from '../control/healing/actions/undo/revert/value-store.ts';
 import { MigrationLogReader } from '../control/healing/actions/undo/data/migration-logs.ts';
 import { withholdsIn } from '../control/healing/detect/investigate/withheld.ts';
 import { Executor } from '../control/healing/execute/executor.ts';

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isUndo } from '../../src/base/domain/actions/action-traits.ts';
 import { actions } from '../../src/control/healing/actions/index.ts';
 import type { Action } from '../../src/control/healing/execute/action.ts';
 import { guardedActions } from '../../src/control/registered.ts';
 import type { Generator } from './generator.ts';
 import { code, kebab, page, table } from './markdown.ts';
+
+/** The folder of an action, below `src`. */
+export const folderOf = (id: string): string =>
+  `control/healing/actions/${isUndo(id) ? 'undo/' : ''}${kebab(id)}`;
 
 const INTRO = `An action is what a policy may do, named in \`spec.actions[]\`. The [guards](guards.md) decide whether it is
 taken. The chart's roles grant the permissions below.`;
@@ -43,7 +48,7 @@ const section = (action: Action): string =>
         rule.verbs.map(code).join(', '),
       ]),
     ),
-    `File: [src/control/healing/actions/${kebab(action.id)}/action.ts](../../src/control/healing/actions/${kebab(action.id)}/action.ts).`,
+    `File: [src/${folderOf(action.id)}/action.ts](../../src/${folderOf(action.id)}/action.ts).`,
   ].join('\n\n');
 
 /** Generates the page of actions. */

@@ -6,8 +6,8 @@ import type { DemoStage } from '../../console/model/session.ts';
 import type { Reader } from '../../console/reader.ts';
 import { MAP_WINDOW_MS } from '../../console/reader.ts';
 import type { Backend, Writers } from '../../console/server.ts';
-import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
-import { storedEntry } from '../../control/healing/actions/revert/value-store.ts';
+import { differencesOf } from '../../control/healing/actions/undo/revert/difference.ts';
+import { storedEntry } from '../../control/healing/actions/undo/revert/value-store.ts';
 import { guardedActions } from '../../control/registered.ts';
 import {
   approvalObject,

@@ -31,7 +31,7 @@ import { modeOf } from '../change/watched-facts.ts';
 import { yieldsToLeakSteps } from '../safety/counted-records.ts';
 import { unconfirmedLeak } from './actions/restart/single-source.ts';
 import { unprovenLeak } from './actions/restart/unproven.ts';
-import type { HealthyVersions } from './actions/revert/healthy-versions.ts';
+import type { HealthyVersions } from './actions/undo/revert/healthy-versions.ts';
 import type { EvidenceStore } from './detect/evidence-store.ts';
 import { ongoingFor } from './diagnose/faults/workload-history.ts';
 import type { Opener } from './diagnose/grouping/opener.ts';

@@ -19,7 +19,7 @@ import type { ChangeObserver } from '../change/reporter.ts';
 import type { OperatorSettings } from '../change/watched-facts.ts';
 import type { GitHosts } from '../gitops/git-host.ts';
 import type { IncidentObserver } from '../incidents/ports.ts';
-import type { StoreOptions } from './actions/revert/value-store.ts';
+import type { StoreOptions } from './actions/undo/revert/value-store.ts';
 import type { DriveEnd, Submission } from './execute/executor-ports.ts';
 import type { Adoption } from './execute/protocol/adopt.ts';
 import type { Remedy } from './plan/remedy.ts';

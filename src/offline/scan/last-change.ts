@@ -12,8 +12,8 @@ import {
   changedChecksum,
   lastManagerOf,
   usedBy,
-} from '../../control/healing/actions/rollback/other-half.ts';
-import { ignoredMigrations } from '../../control/healing/actions/rollback/part.ts';
+} from '../../control/healing/actions/undo/rollback/other-half.ts';
+import { ignoredMigrations } from '../../control/healing/actions/undo/rollback/part.ts';
 import { possibleMigration } from '../../control/healing/actions/undo/data/changed-data.ts';
 import { withTimeToUpgrade } from '../../control/healing/actions/undo/data/data-upgrade.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';

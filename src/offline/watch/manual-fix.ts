@@ -11,21 +11,21 @@ import {
 import type { ManualFix, ObjectDifference } from '../../base/domain/actions/revert.ts';
 import { shellQuoted } from '../../base/domain/text/shell-quote.ts';
 import { changeIn } from '../../control/healing/actions/resize/size.ts';
-import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
+import { differencesOf } from '../../control/healing/actions/undo/revert/difference.ts';
 import {
   isDeleted,
   isLastApplied,
   type ObjectEdit,
   patchOf,
-} from '../../control/healing/actions/revert/edits.ts';
+} from '../../control/healing/actions/undo/revert/edits.ts';
 import {
   editsOf,
   type RevertInput,
   restarts,
   workloadsOf,
-} from '../../control/healing/actions/revert/pods.ts';
-import { stepOfOwner } from '../../control/healing/actions/revert/way-back.ts';
-import { helmRollback } from '../../control/healing/actions/rollback/by-hand.ts';
+} from '../../control/healing/actions/undo/revert/pods.ts';
+import { stepOfOwner } from '../../control/healing/actions/undo/revert/way-back.ts';
+import { helmRollback } from '../../control/healing/actions/undo/rollback/by-hand.ts';
 import { planRollback, undoCommand } from '../../control/healing/diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../control/healing/execute/action.ts';
 import { actionIdOf } from '../../kubernetes/objects/healing-action.ts';

@@ -13,8 +13,8 @@ import type {
 import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { ReadCache } from '../../base/domain/runtime/read-cache.ts';
 import { serviceIn } from '../../base/domain/telemetry/service-graph.ts';
-import { differencesOf } from '../../control/healing/actions/revert/difference.ts';
-import type { ValueStore } from '../../control/healing/actions/revert/value-store.ts';
+import { differencesOf } from '../../control/healing/actions/undo/revert/difference.ts';
+import type { ValueStore } from '../../control/healing/actions/undo/revert/value-store.ts';
 import type { EventMemory } from '../../kubernetes/cache/event-memory.ts';
 import { serveHistory } from '../serve/history.ts';
 import { json, type Page, text } from '../serve/page.ts';

@@ -12,7 +12,7 @@ import type { ActionSummary } from '../../../src/base/domain/actions/healing.ts'
 import { raiseLimit } from '../../../src/control/healing/actions/raise-limit/action.ts';
 import { unboundedResize } from '../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../src/control/healing/actions/restart/action.ts';
-import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
+import { rollback } from '../../../src/control/healing/actions/undo/rollback/action.ts';
 import { plansFor } from '../../../src/control/healing/plan/planner.ts';
 import { healingPolicySpecSchema, registered } from '../../../src/control/registered.ts';
 import { highestBudgetUsage } from '../../../src/control/safety/budget-usage.ts';
@@ -24,7 +24,7 @@ import {
   exiting,
   objectionTo,
   released,
-} from '../../unit/control/healing/actions/rollback/released.ts';
+} from '../../unit/control/healing/actions/undo/rollback/released.ts';
 import { askedText } from '../../unit/control/healing/actions/why-ask.ts';
 import {
   actFacts,

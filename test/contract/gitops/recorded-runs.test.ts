@@ -11,11 +11,11 @@ import {
   isInEffect,
   resumePatch,
 } from '../../../src/control/gitops/suspension.ts';
-import type { RollbackParams } from '../../../src/control/healing/actions/rollback/params.ts';
+import type { RollbackParams } from '../../../src/control/healing/actions/undo/rollback/params.ts';
 import {
   cannotSuspend,
   suspension,
-} from '../../../src/control/healing/actions/rollback/suspend.ts';
+} from '../../../src/control/healing/actions/undo/rollback/suspend.ts';
 import type { ActionFacts } from '../../../src/control/healing/execute/action.ts';
 import { withoutPurpose } from '../../../src/control/healing/suspension/decide.ts';
 import { revertedAtMs } from '../../../src/kubernetes/objects/healing-action.ts';

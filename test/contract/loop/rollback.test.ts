@@ -3,7 +3,7 @@
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HealingAction } from '../../../src/api/healing-action.ts';
 import type { ApiRequest, ClusterPort } from '../../../src/base/domain/cluster/cluster.ts';
-import { rollback } from '../../../src/control/healing/actions/rollback/action.ts';
+import { rollback } from '../../../src/control/healing/actions/undo/rollback/action.ts';
 import { driveRecord } from '../../../src/control/healing/execute/protocol/driver.ts';
 import { handBack } from '../../../src/control/healing/execute/shared/rollout/hand-back.ts';
 import { requestOf } from '../../../src/kubernetes/objects/approval-request.ts';

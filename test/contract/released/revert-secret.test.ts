@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // An approval covers the digest of a revert, so the stored values must still give that digest after an upgrade.
 import { expect, it } from 'vitest';
-import { ValueStore } from '../../../src/control/healing/actions/revert/value-store.ts';
+import { ValueStore } from '../../../src/control/healing/actions/undo/revert/value-store.ts';
 import { parseHealingAction } from '../../../src/kubernetes/objects/parse-kinds.ts';
 import { ModelApiServer } from '../../../src/offline/simulate/api-server.ts';
 import { VirtualClock } from '../../../src/offline/simulate/virtual-clock.ts';

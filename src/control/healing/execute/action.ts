@@ -62,7 +62,7 @@ import type { Objection } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { GuardedAction, Refusal } from '../../safety/guard-table.ts';
 import type { TrustFacts } from '../../safety/signal-trust.ts';
-import type { Reversal, RevertFacts } from '../actions/revert/edits.ts';
+import type { Reversal, RevertFacts } from '../actions/undo/revert/edits.ts';
 import type { MigrationLogs } from '../actions/undo/data/migration-logs.ts';
 import type { OomKill } from '../diagnose/limits/oom-kills.ts';
 import type { DeployFacts } from '../diagnose/release/undo.ts';

@@ -29,7 +29,7 @@ import type { GuardInput } from '../../safety/guard.ts';
 import { firstRefusal, type Refusal, verdictOf } from '../../safety/guard-table.ts';
 import type { GuardId } from '../../safety/guards/index.ts';
 import { planGeneration } from '../../safety/lineage.ts';
-import { storeValues } from '../actions/revert/stored-values.ts';
+import { storeValues } from '../actions/undo/revert/stored-values.ts';
 import type { Action, ActionFacts, Intent } from './action.ts';
 import type { ExecutionOptions, ExecutionPorts, Submission } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';

@@ -25,7 +25,7 @@ import type { LongLists } from '../../gather/long-lists.ts';
 import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import type { GuardInput } from '../../safety/guard.ts';
 import type { Refusal } from '../../safety/guard-table.ts';
-import type { StoreOptions } from '../actions/revert/value-store.ts';
+import type { StoreOptions } from '../actions/undo/revert/value-store.ts';
 import type { MigrationLogReader } from '../actions/undo/data/migration-logs.ts';
 import type { Withholds } from '../detect/investigate/withheld.ts';
 import type { FaultRanking } from '../diagnose/causes/ranking.ts';

@@ -37,7 +37,7 @@ import { reserveAndRecord } from '../../change/pipeline.ts';
 import type { GatheredFacts } from '../../safety/gathered-facts.ts';
 import { verdictOf } from '../../safety/guard-table.ts';
 import { actions as registered } from '../actions/index.ts';
-import { needsValues, withStoredValues } from '../actions/revert/stored-values.ts';
+import { needsValues, withStoredValues } from '../actions/undo/revert/stored-values.ts';
 import { withheldEvidence } from '../detect/investigate/withheld.ts';
 import { withVerifiedAlerts } from '../plan/rule-alerts.ts';
 import type { Action } from './action.ts';

@@ -7,7 +7,7 @@ import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { restoredAtMs } from '../../../kubernetes/objects/healing-action.ts';
 import type { EarlierRelease } from '../../gitops/next-release.ts';
 import type { Origin } from '../../gitops/read-release.ts';
-import { SEQUEL_MS } from '../actions/rollback/repeated.ts';
+import { SEQUEL_MS } from '../actions/undo/rollback/repeated.ts';
 import type { HealingPorts } from '../ports.ts';
 
 /**

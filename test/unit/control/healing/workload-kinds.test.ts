@@ -8,7 +8,7 @@ import {
   WATCHED_KINDS,
   WORKLOAD_KINDS,
 } from '../../../../src/base/domain/cluster/workload-kinds.ts';
-import { rollback } from '../../../../src/control/healing/actions/rollback/action.ts';
+import { rollback } from '../../../../src/control/healing/actions/undo/rollback/action.ts';
 import { ClusterIndex } from '../../../../src/kubernetes/cache/cluster-index.ts';
 import { OPTIONAL, WATCHED } from '../../../../src/kubernetes/cache/cluster-state.ts';
 import { rbac } from '../../../../src/operator/rbac.ts';

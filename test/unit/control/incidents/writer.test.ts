@@ -133,13 +133,13 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       // The type of the resources that have a status.
       'kubernetes/client/write-status.ts',
       // It reads one, to verify a revert.
-      'control/healing/actions/revert/outcome.ts',
+      'control/healing/actions/undo/revert/outcome.ts',
       // It reads the bad revision of a suspension.
       'operator/uninstall/suspensions.ts',
       // A trial reads the watched ones.
       'control/healing/diagnose/restart/trial-context.ts',
       // These name a permission.
-      'control/healing/actions/revert/action.ts',
+      'control/healing/actions/undo/revert/action.ts',
       'operator/rbac.ts',
       'operator/cluster-access.ts',
       'operator/manager/shards/fence.ts',

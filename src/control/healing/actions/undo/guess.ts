@@ -3,8 +3,8 @@
 
 import { BEFORE_MS, POD_CLOCK_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import { beganAtMs } from '../../../../base/domain/evidence/evidence.ts';
-import { changesBehaviour } from '../revert/proposal.ts';
-import type { Scope } from '../revert/scope.ts';
+import { changesBehaviour } from './revert/proposal.ts';
+import type { Scope } from './revert/scope.ts';
 
 /** Whether there is no outage, and all symptoms began later than the fault of a release usually shows. */
 const isLongAfter = ({ context: { symptoms }, suspected }: Scope): boolean =>

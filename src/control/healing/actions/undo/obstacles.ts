@@ -18,8 +18,8 @@ import {
   isCreatedBy,
   sharedEdits,
 } from '../../diagnose/changes/dependents.ts';
-import { nameOf } from '../revert/changed-objects.ts';
-import { changesWorkload, hasNewImage, isTarget, needsUndo, type Scope } from '../revert/scope.ts';
+import { nameOf } from './revert/changed-objects.ts';
+import { changesWorkload, hasNewImage, isTarget, needsUndo, type Scope } from './revert/scope.ts';
 import { isMaintenanceSwitch } from './settings/maintenance.ts';
 import { ROUNDING_MS } from './timestamps.ts';
 

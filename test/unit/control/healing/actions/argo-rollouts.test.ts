@@ -4,12 +4,12 @@ import { describe, expect, it } from 'vitest';
 import { known } from '../../../../../src/base/domain/actions/fact.ts';
 import { resize } from '../../../../../src/control/healing/actions/resize/action.ts';
 import { restart } from '../../../../../src/control/healing/actions/restart/action.ts';
-import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
+import { rollback } from '../../../../../src/control/healing/actions/undo/rollback/action.ts';
 import { planRollback } from '../../../../../src/control/healing/diagnose/release/revisions.ts';
 import { healingPolicySpecSchema } from '../../../../../src/control/registered.ts';
 import { claimsOf } from '../../../../../src/control/scaling/claims.ts';
 import { selectingBudget } from '../../../../../src/kubernetes/objects/selecting-facts.ts';
-import { asRollout, released } from './rollback/released.ts';
+import { asRollout, released } from './undo/rollback/released.ts';
 import { askedText } from './why-ask.ts';
 
 type Facts = ReturnType<typeof asRollout>;

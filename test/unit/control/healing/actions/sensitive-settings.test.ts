@@ -3,13 +3,13 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { caseOf } from '../../../../../src/base/domain/actions/approval-case.ts';
-import { rollback } from '../../../../../src/control/healing/actions/rollback/action.ts';
+import { rollback } from '../../../../../src/control/healing/actions/undo/rollback/action.ts';
 import { sensitiveSettings } from '../../../../../src/control/healing/actions/undo/settings/sensitive-settings.ts';
 import { changedInKey } from '../../../../../src/control/healing/actions/undo/settings/settings.ts';
 import { listAt } from '../../../../../src/kubernetes/objects/raw-json.ts';
 import { serviceObjects } from '../../../../rig/cascade/manifests.ts';
 import type { Json } from '../../../../soak/cluster/objects.ts';
-import { released } from './rollback/released.ts';
+import { released } from './undo/rollback/released.ts';
 
 type Change = readonly [words: string, before: string, now: string, reason: string | undefined];
 

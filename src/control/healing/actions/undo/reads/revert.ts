@@ -17,7 +17,7 @@ import { dependentsOf, isShared } from '../../../diagnose/changes/dependents.ts'
 import type { ActionFacts } from '../../../execute/action.ts';
 import type { ExecutionPorts } from '../../../execute/executor-ports.ts';
 import type { GatherRequest } from '../../../execute/gather/action-facts.ts';
-import { isHeld, placeOf } from '../../revert/adapters.ts';
+import { isHeld, placeOf } from '../revert/adapters.ts';
 import {
   editOf,
   isDeleted,
@@ -25,10 +25,10 @@ import {
   type Reversal,
   type RevertFacts,
   type Side,
-} from '../../revert/edits.ts';
-import { INCIDENTS, movedProblems, problemsIn } from '../../revert/outcome.ts';
-import { takenBack } from '../../revert/take-back.ts';
-import { type StoreOptions, ValueStore } from '../../revert/value-store.ts';
+} from '../revert/edits.ts';
+import { INCIDENTS, movedProblems, problemsIn } from '../revert/outcome.ts';
+import { takenBack } from '../revert/take-back.ts';
+import { type StoreOptions, ValueStore } from '../revert/value-store.ts';
 
 /** Returns whether the live object is as the change log last saw it. An edit that the log has not seen may be a fix. */
 const isAsLogged = ({ object, snapshot, mayBePruned }: ChangedObject, live: unknown): boolean => {

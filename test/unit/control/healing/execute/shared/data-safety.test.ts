@@ -4,13 +4,13 @@ import { describe, expect, it } from 'vitest';
 import { known } from '../../../../../../src/base/domain/actions/fact.ts';
 import type { ApiRequest } from '../../../../../../src/base/domain/cluster/cluster.ts';
 import { restart } from '../../../../../../src/control/healing/actions/restart/action.ts';
-import { revert } from '../../../../../../src/control/healing/actions/revert/action.ts';
-import { rollback } from '../../../../../../src/control/healing/actions/rollback/action.ts';
+import { revert } from '../../../../../../src/control/healing/actions/undo/revert/action.ts';
+import { rollback } from '../../../../../../src/control/healing/actions/undo/rollback/action.ts';
 import type { Action, ActionFacts } from '../../../../../../src/control/healing/execute/action.ts';
 import { withClaimUsers } from '../../../../../../src/control/healing/execute/gather/claim-users.ts';
 import { repairActions } from '../../../../../../src/control/quorum/decide/repair/guards.ts';
 import { startupOf } from '../../../../../../src/kubernetes/objects/pod-startup.ts';
-import { released } from '../../actions/rollback/released.ts';
+import { released } from '../../actions/undo/rollback/released.ts';
 
 const usual = released();
 const time = (seconds: number) => new Date(1_000 * seconds).toISOString();

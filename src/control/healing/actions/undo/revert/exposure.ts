@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * Lists the risks of restoring routes, autoscalers and other settings, none of which goes back without approval. The
+ * texts name hosts, Services and annotations, but no path or value, which may be a token.
+ */
+
+import { isDeepStrictEqual } from 'node:util';
+import {
+  because,
+  type Clause,
+  type Clauses,
+  named,
+} from '../../../../../base/domain/actions/approval-case.ts';
+import { HPA, isRoute } from '../../../../../base/domain/cluster/restorable-kinds.ts';
+import { isDuring } from '../../../../../base/domain/diagnosis/deploy.ts';
+import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
+import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { backendsOf } from '../../../../../kubernetes/objects/route-backends.ts';
+import { nameList } from '../../../../safety/object-names.ts';
+import type { ActionFacts } from '../../../execute/action.ts';
+import { isInternalService } from './adapters.ts';
+import { isLastApplied, type ObjectEdit, withValues } from './edits.ts';
+
+/** An object as it is now (`null` if it was deleted), and as the revert would leave it. */
+interface Versions {
+  readonly now: unknown;
+  readonly after: unknown;
+}
+
+/** A host and path that a route serves. */
+interface Endpoint {
+  readonly host: string;
+  readonly match: string;
+  readonly filters: readonly unknown[];
+}
+
+const ANY_HOST = 'any host';
+
+const ingressEndpoints = (route: unknown): readonly Endpoint[] => [
+  ...listAt(route, 'spec', 'rules').flatMap((rule) =>
+    listAt(rule, 'http', 'paths').map((path) => ({
+      host: textAt(rule, 'host') || ANY_HOST,
+      match: JSON.stringify([at(path, 'path'), at(path, 'pathType')]),
+      filters: [],
+    })),
+  ),
+  ...(at(route, 'spec', 'defaultBackend') ? [{ host: ANY_HOST, match: '', filters: [] }] : []),
+];
+
+/** A route without hostnames serves any host, and a rule without matches any request. */
+const orAll = (items: readonly unknown[]) => (items.length > 0 ? items : [ANY_HOST]);
+
+const httpRouteEndpoints = (route: unknown): readonly Endpoint[] =>
+  listAt(route, 'spec', 'rules').flatMap((rule) => {
+    const filters = [rule, ...listAt(rule, 'backendRefs')].flatMap((each) =>
+      listAt(each, 'filters'),
+    );
+    return orAll(listAt(route, 'spec', 'hostnames')).flatMap((host) =>
+      orAll(listAt(rule, 'matches')).map((match) => ({
+        host: String(host),
+        match: JSON.stringify(match),
+        filters,
+      })),
+    );
+  });
+
+/** Returns the items of `some` that `others` does not have. */
+const missingIn = <T>(others: readonly unknown[], some: readonly T[]): readonly T[] =>
+  some.filter((each) => !others.some((other) => isDeepStrictEqual(other, each)));
+
+const hostsOf = (endpoints: readonly Endpoint[]): string =>
+  nameList([...new Set(endpoints.map(({ host }) => host))]);
+
+const servicesOf = (route: unknown): readonly string[] =>
+  route ? backendsOf(Object(route)).backends.map(({ service }) => service) : [];
+
+const tlsHostsOf = (route: unknown): readonly unknown[] =>
+  listAt(route, 'spec', 'tls').flatMap((each) => orAll(listAt(each, 'hosts')));
+
+/** What a restored object does to access. `opens` is certain, and `mayOpen` names what cannot be judged. */
+interface Exposure {
+  readonly opens: readonly (string | false)[];
+  readonly mayOpen: readonly (string | false)[];
+}
+
+const ofRoute = (kind: string, { now, after }: Versions): Exposure => {
+  const endpointsOf = kind === 'Ingress' ? ingressEndpoints : httpRouteEndpoints;
+  const [present, restored] = [endpointsOf(now), endpointsOf(after)];
+  const twinIn = (all: readonly Endpoint[], { host, match }: Endpoint) =>
+    all.find((each) => each.host === host && each.match === match);
+  const published = restored.filter((each) => !twinIn(present, each));
+  // A removed path may have denied or redirected requests that a wider one now serves.
+  const removed = present.filter((each) => !twinIn(restored, each));
+  const unfiltered = present.filter(
+    (each) => missingIn(twinIn(restored, each)?.filters ?? each.filters, each.filters).length > 0,
+  );
+  const withoutTls = missingIn(tlsHostsOf(after), tlsHostsOf(now));
+  const differs = (field: string): boolean =>
+    now !== null && !isDeepStrictEqual(at(now, 'spec', field), at(after, 'spec', field));
+  // The present backend may be a proxy that checks logins, or a maintenance page.
+  const bypassed = missingIn(servicesOf(after), [...new Set(servicesOf(now))]);
+  return {
+    opens: [
+      published.length > 0 && `publish a host or path again (${hostsOf(published)})`,
+      withoutTls.length > 0 && `lose TLS (${nameList(withoutTls.map(String))})`,
+      unfiltered.length > 0 && `lose or change filters (${hostsOf(unfiltered)})`,
+    ],
+    mayOpen: [
+      removed.length > 0 && `lose a path (${hostsOf(removed)})`,
+      (differs('ingressClassName') || differs('parentRefs')) && 'move to another gateway',
+      bypassed.length > 0 &&
+        `send requests to Service ${nameList([...new Set(servicesOf(after))]) || '(none)'} again, and bypass ${nameList(bypassed)}`,
+    ],
+  };
+};
+
+const ofService = ({ fields }: ObjectEdit, { now, after }: Versions): Exposure => {
+  // Going back from a wrong selector or port lets nobody else in, unless there are more ports afterwards.
+  const addsPort = listAt(after, 'spec', 'ports').length > listAt(now, 'spec', 'ports').length;
+  const harmless = addsPort ? ['selector'] : ['selector', 'ports'];
+  const changed = new Set(
+    fields.flatMap(({ path: [part, field = ''] }) =>
+      part === 'spec' && !harmless.includes(field) ? `spec.${field}` : [],
+    ),
+  );
+  const isExternal = !isInternalService(after);
+  const isPublished = isExternal && isInternalService(now);
+  return {
+    opens: [isPublished && 'be reachable from outside the cluster again'],
+    mayOpen: [
+      isExternal &&
+        !isPublished &&
+        changed.size > 0 &&
+        `get its previous ${nameList([...changed])}`,
+    ],
+  };
+};
+
+/** Proxies and load balancers take logins, allowlists, rate limits and middleware from annotations and labels. */
+const restoredMarks = ({ fields }: ObjectEdit): string | false => {
+  const keys = fields.flatMap((each) =>
+    each.path[0] === 'metadata' && !isLastApplied(each) ? each.path.slice(-1) : [],
+  );
+  return keys.length > 0 && `get the previous state of ${nameList(keys)}`;
+};
+
+const versionsOf = (edit: ObjectEdit, now: unknown): Versions => ({
+  now,
+  after: edit.manifest ?? withValues(now, edit.fields, 'healthy'),
+});
+
+/**
+ * Warns that a restored route or Service publishes something again, or may loosen access. A request says this first.
+ * @param live `null` if the object was deleted
+ */
+export const exposureWarnings = (edit: ObjectEdit, live: unknown): Clauses => {
+  const { kind, name } = edit.object;
+  if (kind !== 'Service' && !isRoute(kind)) return [];
+  const versions = versionsOf(edit, live);
+  const exposure = isRoute(kind) ? ofRoute(kind, versions) : ofService(edit, versions);
+  const opens = exposure.opens.filter(Boolean).join(' and ');
+  const mayOpen = [...exposure.mayOpen, restoredMarks(edit)].filter(Boolean).join(' and ');
+  return [
+    because('OpensAccess', opens && `the undo opens access: ${kind} ${name} would ${opens}`),
+    because(
+      'OpensAccess',
+      mayOpen && `the undo may loosen access: ${kind} ${name} would ${mayOpen}`,
+    ),
+  ];
+};
+
+/** Warns of the routes that the approver's `helm` takes back, and that cannot be compared with a healthy version. */
+export const unknownExposure = ({ revert, deploy }: ActionFacts): Clause | null => {
+  const span = revert?.helm && revert.deploy;
+  if (!span) return null;
+  const names = (deploy?.changes ?? [])
+    .filter((each) => each.kind === 'Route' && isDuring(each, span))
+    .filter(({ object }) => revert.edits.every((edit) => keyOf(edit.object) !== keyOf(object)))
+    .map(({ object }) => `${object.kind} ${object.name}`);
+  return because(
+    'OpensAccess',
+    names.length > 0 &&
+      `the undo may loosen access: ${nameList([...new Set(names)])} would go back too, so check it in the preview`,
+  );
+};
+
+/** Matches the fields that a waived revert may write without approval. */
+const WAIVABLE_FIELD = /^(data|binaryData|spec\.(template|replicas|selector|ports))(\.|$)/;
+
+/** Gives the reason to ask for any other field, and warns of those that stop pods. */
+export const settingsWarnings = (edit: ObjectEdit, live: unknown): Clauses => {
+  const { kind, name } = edit.object;
+  const { now, after } = versionsOf(edit, live);
+  const isWaivable =
+    !isRoute(kind) &&
+    edit.fields.every((each) => isLastApplied(each) || WAIVABLE_FIELD.test(each.path.join('.')));
+  const isLowered = (field: string): boolean =>
+    Number(at(after, 'spec', field)) < Number(at(now, 'spec', field));
+  const stopsAllPods = (workload: unknown) =>
+    at(workload, 'spec', 'strategy', 'type') === 'Recreate';
+  return [
+    !isWaivable && named('OtherSettings'),
+    because(
+      'ServiceGap',
+      kind === HPA &&
+        ['minReplicas', 'maxReplicas'].some(isLowered) &&
+        `${kind} ${name} gets lower bounds, and may remove pods`,
+    ),
+    because(
+      'ServiceGap',
+      stopsAllPods(after) &&
+        !stopsAllPods(now) &&
+        `${name} gets the strategy Recreate back, which stops all pods before it starts new ones`,
+    ),
+  ];
+};
