@@ -80,9 +80,10 @@ describe('a deploy with a bad setting', () => {
     const stage = await upgrade(await chart(options), 'web:2');
     expect(stage.records.map(({ spec }) => spec.revert.helm.release)).toEqual(['store']);
     stage.kill();
-    expect([phasesOf(await stage.run(60)), stage.changed], stage.records[0].status.message).toEqual(
-      [['AwaitingApproval'], []],
-    );
+    // The new operator may plan other restarts and so ask again, but never for a half of the release.
+    await stage.run(60);
+    expect(stage.records.filter(({ spec }) => !spec.revert?.helm)).toEqual([]);
+    expect([stage.action.phase, stage.changed]).toEqual(['AwaitingApproval', []]);
   });
 
   it.each([
