@@ -18,9 +18,9 @@ import { admissionPlace, permissionPolicies } from '../control/change/approval/a
 import { waiverPolicy } from '../control/change/approval/waiver-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import { actions } from '../control/healing/actions/index.ts';
+import { runbook } from '../control/healing/actions/runbook/action.ts';
 import { revert } from '../control/healing/actions/undo/revert/action.ts';
 import { rollback } from '../control/healing/actions/undo/rollback/action.ts';
-import { runbook } from '../control/healing/actions/runbook/action.ts';
 import type { Action } from '../control/healing/execute/action.ts';
 import { VERTICAL_AUTOSCALERS } from '../control/status/verification-input.ts';
 import {

@@ -10,8 +10,8 @@ import {
   scrapedIn,
   select,
   seriesLabels,
-  targetLabels,
   TIME,
+  targetLabels,
   withoutCopies,
 } from './promql.ts';
 import type { DeclaredRequests, Requests, SeriesFilter } from './source.ts';

@@ -8,14 +8,14 @@ import { suspectsAmong, verdictsOn } from '../../base/domain/diagnosis/changes/v
 import { DEPLOY_MS, isSameDeploy } from '../../base/domain/diagnosis/deploy.ts';
 import { sharedWaitOf } from '../../base/domain/diagnosis/pod-wait.ts';
 import { isProgramFailure } from '../../base/domain/evidence/outage.ts';
+import { possibleMigration } from '../../control/healing/actions/undo/data/changed-data.ts';
+import { withTimeToUpgrade } from '../../control/healing/actions/undo/data/data-upgrade.ts';
 import {
   changedChecksum,
   lastManagerOf,
   usedBy,
 } from '../../control/healing/actions/undo/rollback/other-half.ts';
 import { ignoredMigrations } from '../../control/healing/actions/undo/rollback/part.ts';
-import { possibleMigration } from '../../control/healing/actions/undo/data/changed-data.ts';
-import { withTimeToUpgrade } from '../../control/healing/actions/undo/data/data-upgrade.ts';
 import type { Finding } from '../../control/healing/detect/availability/finding.ts';
 import { lostLimit } from '../../control/healing/diagnose/release/lost-limit.ts';
 import {

@@ -10,9 +10,9 @@ import { raiseLimit } from './raise-limit/action.ts';
 import { resize } from './resize/action.ts';
 import { restart } from './restart/action.ts';
 import { restartWorkload } from './restart-workload/action.ts';
+import { runbook } from './runbook/action.ts';
 import { revert } from './undo/revert/action.ts';
 import { rollback } from './undo/rollback/action.ts';
-import { runbook } from './runbook/action.ts';
 
 /** Sorted by id. An action that is missing in action-traits.ts does not compile. */
 export const actions = [

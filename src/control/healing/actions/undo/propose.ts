@@ -23,11 +23,11 @@ import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence
 import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { attemptsOf, onlyAutomatic, wasTried } from '../../plan/candidates.ts';
 import type { ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
+import { isWorthAGuess } from './guess.ts';
 import { revertFor, takingBack } from './revert/propose.ts';
 import { needsUndo, Scope } from './revert/scope.ts';
 import { asksAtOnce, awaitedBy } from './revert/timing.ts';
 import { diagnosedRollbacks, guessedRollback, ownSymptom } from './rollback/propose.ts';
-import { isWorthAGuess } from './guess.ts';
 import { opensPullRequest } from './steps.ts';
 
 interface Writers {

@@ -2,7 +2,10 @@
 /** Says which fields of an object a revert may write, and what it keeps of a healthy object to do so. */
 
 import { FLOOR } from '../../../../../base/domain/cluster/marks.ts';
-import { isRoute, restorableCollection } from '../../../../../base/domain/cluster/restorable-kinds.ts';
+import {
+  isRoute,
+  restorableCollection,
+} from '../../../../../base/domain/cluster/restorable-kinds.ts';
 import { isHealable } from '../../../../../base/domain/cluster/workload-kinds.ts';
 import type { ChangeKind, ObjectName } from '../../../../../base/domain/diagnosis/change.ts';
 import {

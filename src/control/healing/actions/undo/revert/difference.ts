@@ -7,7 +7,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import { diffLines, structuredPatch } from 'diff';
 import { stringify } from 'yaml';
-import type { FieldDifference, ObjectDifference } from '../../../../../base/domain/actions/revert.ts';
+import type {
+  FieldDifference,
+  ObjectDifference,
+} from '../../../../../base/domain/actions/revert.ts';
 import { isRoute } from '../../../../../base/domain/cluster/restorable-kinds.ts';
 import { hasCredential, redact } from '../../../../../base/domain/text/redact.ts';
 import { shellQuoted } from '../../../../../base/domain/text/shell-quote.ts';

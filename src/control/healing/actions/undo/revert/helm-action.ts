@@ -4,7 +4,11 @@
  * the rollback: `awaitHelm` lets the plugin start, and `helmDone` follows the plugin's report. Restarts come after them.
  */
 
-import { because, type Clauses, present } from '../../../../../base/domain/actions/approval-case.ts';
+import {
+  because,
+  type Clauses,
+  present,
+} from '../../../../../base/domain/actions/approval-case.ts';
 import { isHelmVerb } from '../../../../../base/domain/actions/revert.ts';
 import { RECORDS } from '../../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingApproval } from '../../../../../kubernetes/objects/parse-kinds.ts';

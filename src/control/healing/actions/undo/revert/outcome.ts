@@ -17,7 +17,12 @@ import { isLiving } from '../../../../gather/population.ts';
 import type { SeenWorkload } from '../../../../gather/workloads.ts';
 import { nameList } from '../../../../safety/object-names.ts';
 import { startingWithData } from '../../../../safety/pod-data.ts';
-import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../../execute/action.ts';
+import type {
+  SettleInput,
+  SettleResult,
+  VerifyInput,
+  VerifyResult,
+} from '../../../execute/action.ts';
 import { podWaitOf, startObstacle } from '../../../execute/shared/pod-start.ts';
 import { settleRollout } from '../../../execute/shared/rollout/progress.ts';
 import { failsToStart } from '../../../execute/shared/rollout/stuck-pods.ts';

@@ -5,7 +5,11 @@
  */
 
 import type { IncidentChange } from '../../../../../api/incident-changes.ts';
-import { because, type Clauses, present } from '../../../../../base/domain/actions/approval-case.ts';
+import {
+  because,
+  type Clauses,
+  present,
+} from '../../../../../base/domain/actions/approval-case.ts';
 import type { WorkloadFacts } from '../../../../../base/domain/actions/healing.ts';
 import {
   type ChangedObject,

@@ -33,7 +33,11 @@ import {
   isSameDeployer,
 } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { areAlike } from '../../../../../base/domain/diagnosis/twins.ts';
-import { beganAtMs, type Evidence, subjectKey } from '../../../../../base/domain/evidence/evidence.ts';
+import {
+  beganAtMs,
+  type Evidence,
+  subjectKey,
+} from '../../../../../base/domain/evidence/evidence.ts';
 import { oncePer } from '../../../../../base/domain/runtime/once-per.ts';
 import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
 import { healableIn } from '../../../../../kubernetes/cache/targets.ts';

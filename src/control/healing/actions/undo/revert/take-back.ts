@@ -25,7 +25,13 @@ import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
 import { phaseOf } from '../../../../../kubernetes/objects/healing-action.ts';
 import { at, listAt, timeAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import type { VerifyInput, VerifyResult } from '../../../execute/action.ts';
-import { allWithin, endedAs, lastingRise, share, WINDOW_MS } from '../../../execute/shared/verdict.ts';
+import {
+  allWithin,
+  endedAs,
+  lastingRise,
+  share,
+  WINDOW_MS,
+} from '../../../execute/shared/verdict.ts';
 import type { PlanInput } from '../../../plan/remedy.ts';
 import { placeOf } from './adapters.ts';
 import { isDeleted, type ObjectEdit, type Reversal } from './edits.ts';

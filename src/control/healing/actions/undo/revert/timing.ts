@@ -7,7 +7,11 @@
  * `Pending` until that is known. The "onset" is when the first symptom began.
  */
 
-import type { PlanStep, PodFacts, WorkloadFacts } from '../../../../../base/domain/actions/healing.ts';
+import type {
+  PlanStep,
+  PodFacts,
+  WorkloadFacts,
+} from '../../../../../base/domain/actions/healing.ts';
 import { isInverse } from '../../../../../base/domain/diagnosis/changes/program-fit.ts';
 import { changesSamePart, isDeployTool } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { JOB_LEAD_MS } from '../../../../../base/domain/diagnosis/migration.ts';

@@ -10,7 +10,13 @@ import type { ApiRequest } from '../../../../../base/domain/cluster/cluster.ts';
 import { protectingMark } from '../../../../../base/domain/cluster/marks.ts';
 import { parseJson } from '../../../../../base/domain/runtime/json.ts';
 import { controllerOf } from '../../../../../kubernetes/objects/pod-facts.ts';
-import { at, countAt, listAt, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import {
+  at,
+  countAt,
+  listAt,
+  textAt,
+  textsAt,
+} from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../../gather/reads.ts';
 import { planRollback, type RollbackPlan } from '../../../diagnose/release/revisions.ts';
 import type {

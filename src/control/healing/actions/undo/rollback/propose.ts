@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Builds the plans of the writer that uses the workload's own revision history. `undo/propose.ts` orders them. */
 
-import { diagnosisOf, type Plan, type PlanStep } from '../../../../../base/domain/actions/healing.ts';
+import {
+  diagnosisOf,
+  type Plan,
+  type PlanStep,
+} from '../../../../../base/domain/actions/healing.ts';
 import {
   type Evidence,
   isReportedByCallers,

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { clausesText, present } from '../../../../../../../src/base/domain/actions/approval-case.ts';
+import {
+  clausesText,
+  present,
+} from '../../../../../../../src/base/domain/actions/approval-case.ts';
 import { differencesOf } from '../../../../../../../src/control/healing/actions/undo/revert/difference.ts';
 import { editOf } from '../../../../../../../src/control/healing/actions/undo/revert/edits.ts';
 import {

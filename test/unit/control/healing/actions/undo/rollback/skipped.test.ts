@@ -2,9 +2,9 @@
 
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { provenMigration } from '../../../../../../../src/control/healing/actions/undo/data/changed-data.ts';
 import { rollback } from '../../../../../../../src/control/healing/actions/undo/rollback/action.ts';
 import { partOf } from '../../../../../../../src/control/healing/actions/undo/rollback/part.ts';
-import { provenMigration } from '../../../../../../../src/control/healing/actions/undo/data/changed-data.ts';
 import { askedText } from '../../why-ask.ts';
 import { asRollout, failing, objectionTo, released } from './released.ts';
 
