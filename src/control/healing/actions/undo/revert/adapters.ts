@@ -36,11 +36,18 @@ const FIXED_FIELDS = {
   Service: ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'],
   workload: [
     // Immutable.
-    ...['selector', 'serviceName', 'podManagementPolicy', 'volumeClaimTemplates'],
+    'selector',
+    'serviceName',
+    'podManagementPolicy',
+    'volumeClaimTemplates',
     // The previous value could delete volumes, pods or revisions, or end a pause that someone wants.
-    ...['persistentVolumeClaimRetentionPolicy', 'ordinals', 'revisionHistoryLimit', 'paused'],
+    'persistentVolumeClaimRetentionPolicy',
+    'ordinals',
+    'revisionHistoryLimit',
+    'paused',
     // An Argo Rollout would take another template, or restart.
-    ...['workloadRef', 'restartAt'],
+    'workloadRef',
+    'restartAt',
   ],
 };
 

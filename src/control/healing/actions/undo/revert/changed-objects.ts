@@ -110,6 +110,12 @@ const namedPathsOf = (change: ObservedChange): readonly string[] => {
   return isIncomplete && change.kind !== 'ConfigMap' ? ['spec', 'metadata'] : pathsOf([change]);
 };
 
+/** Whether later changes may stay: they edit only other keys of a ConfigMap, or other labels and annotations. */
+const editOtherKeys = (later: Changes, undone: Changes): boolean =>
+  later.every(changesSingleKeys) &&
+  undone.every((each) => each.kind !== 'ConfigMap' || changesSingleKeys(each)) &&
+  !pathsOf(undone).some((path) => pathsOf(later).includes(path));
+
 /**
  * Decides whether one object can return to its healthy version.
  * @param objectChanges the changes of the object that are to be undone
@@ -125,13 +131,7 @@ const decideRestore = (scope: Scope, objectChanges: Changes): RevertDecision => 
   if (later.length > 0 && later.every(isHomeostatChange)) return {};
   const keptPaths = pathsOf(later);
   const paths = pathsOf(objectChanges);
-  // Later changes may stay only if they edit other keys of a ConfigMap, or other labels and annotations.
-  const isUntouched =
-    later.length === 0 ||
-    (later.every(changesSingleKeys) &&
-      objectChanges.every((each) => each.kind !== 'ConfigMap' || changesSingleKeys(each)) &&
-      !paths.some((path) => keptPaths.includes(path)));
-  if (!isUntouched)
+  if (later.length > 0 && !editOtherKeys(later, objectChanges))
     return {
       refusal: `${nameOf(first)} has been changed again since`,
       isOutdated: objectChanges.some((each) => scope.isSuspect(each)),
