@@ -22,12 +22,10 @@ import { ModelLeadership } from '../model/lease.ts';
 import { OperatorProcess } from '../model/operator-process.ts';
 import { livenessViolations, safetyViolations } from '../model/oracles.ts';
 import { Shop } from '../model/shop.ts';
+import { folderOf } from '../../tools/generate/reference-actions.ts';
 
 /** Lets everything pass: what an action does must hold whatever the guards would have said. */
 const evaluate = () => null;
-
-const kebab = (id: string): string =>
-  id.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
 
 const factsIn = async (shop: Shop, action: Action): Promise<ActionFacts> => {
   const ports: ExecutionPorts = {
@@ -104,7 +102,7 @@ describe('the registry of actions', () => {
 
   it.each(actions.map(({ id }) => id))('has a folder and a test for %s', (id) => {
     const root = new URL('../../', import.meta.url);
-    const place = `control/healing/actions/${kebab(id)}`;
+    const place = folderOf(id);
     expect(existsSync(new URL(`src/${place}/action.ts`, root))).toBe(true);
     expect(existsSync(new URL(`test/unit/${place}/action.test.ts`, root))).toBe(true);
   });

@@ -2,6 +2,7 @@
 // A database fills its claim and crashes, and its client stops responding. There is no telemetry.
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { NO_LOG_QUOTES } from '../../../src/base/domain/cluster/marks.ts';
+import { ERROR_TRAITS } from '../../../src/base/domain/telemetry/logs/error-traits.ts';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';
@@ -75,7 +76,7 @@ it('names the full claim, and keeps the line in one field', () => {
   expect(JSON.stringify([rest, stage.messages, stage.records, output])).not.toContain('postmaster');
 });
 
-it('shows the line in `why` and `explain`, and only its class over MCP', async () => {
+it('shows the line in `why` and `explain`, and only what it means over MCP', async () => {
   const { name } = ofDatabase().metadata;
   expect(await run('why', 'web')).toContain('postmaster');
   expect(await run('explain', `incident/${name}`)).toContain('postmaster');
@@ -89,7 +90,8 @@ it('shows the line in `why` and `explain`, and only its class over MCP', async (
     const result = JSON.stringify(
       await call.resultOf(() => own.run(own.input.parse(args) as never, call)),
     );
-    expect(['NoSpace', 'postmaster'].map((each) => result.includes(each))).toEqual([true, false]);
+    expect(result).toContain(ERROR_TRAITS.NoSpace.description);
+    expect(result).not.toContain('postmaster');
   }
 });
 
