@@ -4,11 +4,11 @@
  * gets no more than such a user has.
  */
 import { isMarked, NO_ROLLBACK, protectingMark } from '../../base/domain/cluster/marks.ts';
-import type { RbacRule } from '../../control/healing/execute/action.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
 import { at, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { objectText, type Previewed, type ReleaseObject } from './preview.ts';
 
+type RbacRule = Readonly<Record<'apiGroups' | 'resources' | 'verbs', readonly string[]>>;
 type Resource = Pick<ResourceType, 'group' | 'resource'>;
 
 export interface Bounds {

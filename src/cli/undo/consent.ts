@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Shows the preview of a rollback, and gets the approver's consent to it and to each of its risks. */
 import { rowOf } from '../../control/healing/actions/undo/revert/difference.ts';
-import type { Part } from '../../control/healing/actions/undo/revert/fields.ts';
+import type { Part } from '../../kubernetes/objects/parts.ts';
 import { textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { EXIT, Failure } from '../exit.ts';
 import type { Asked } from '../subcommand.ts';

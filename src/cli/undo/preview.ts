@@ -3,9 +3,10 @@
  * Finds out what `helm rollback` would do to the cluster. Helm's own `--dry-run` builds no object, so each goes through
  * a server-side dry run here.
  */
-import { type Part, partsOf } from '../../control/healing/actions/undo/revert/fields.ts';
+
 import { ApiError } from '../../kubernetes/client/api-error.ts';
 import { groupPath, objectPath, type ResourceType } from '../../kubernetes/client/resource.ts';
+import { type Part, partsOf } from '../../kubernetes/objects/parts.ts';
 import { at, listAt, textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { EXIT, Failure } from '../exit.ts';

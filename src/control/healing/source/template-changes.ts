@@ -2,8 +2,8 @@
 /** Describes what a release changed in the pod template, for a user who has to find that in a manifest. */
 import { type GitRelease, MAX_LISTED, MAX_SOURCE_PATCH } from '../../../api/incident-source.ts';
 import { maskedTemplate } from '../../../kubernetes/objects/masked-template.ts';
+import { partsOf, valuesAt } from '../../../kubernetes/objects/parts.ts';
 import { at } from '../../../kubernetes/objects/raw-json.ts';
-import { partsOf, valuesAt } from '../actions/undo/revert/fields.ts';
 import { maskedPatch } from '../actions/undo/rollback/masked-patch.ts';
 import { difference } from '../diagnose/release/difference.ts';
 import type { Revision } from '../diagnose/release/last-healthy.ts';

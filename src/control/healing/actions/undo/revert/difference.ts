@@ -14,11 +14,12 @@ import type {
 import { isRoute } from '../../../../../base/domain/cluster/restorable-kinds.ts';
 import { hasCredential, redact } from '../../../../../base/domain/text/redact.ts';
 import { shellQuoted } from '../../../../../base/domain/text/shell-quote.ts';
+import type { Part } from '../../../../../kubernetes/objects/parts.ts';
 import { textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { placeOf } from './adapters.ts';
 import { isDeleted, isLastApplied, type ObjectEdit, patchOf, type Side } from './edits.ts';
-import { checksumAt, entriesOf, type Part } from './fields.ts';
+import { checksumAt, entriesOf } from './fields.ts';
 
 /** The most differing lines for which a diff is computed. Its cost grows with the square of their number. */
 const MAX_CHANGED_LINES = 400;
