@@ -319,7 +319,7 @@ const ROWS: readonly Row[] = [
       other: { actions: [{ name: 'step', [taken.id]: { [name]: 'Allow' } }] },
       ends: (each) =>
         askedText(taken, {
-          ...actFacts,
+          ...released(),
           params: {},
           workload: { ...workload, ref: { ...workload.ref, kind: 'DaemonSet' } },
           rawTarget: { spec: { priorityClassName: 'system-node-critical' } },
