@@ -167,7 +167,7 @@ const hasOtherCause = (input: ChangeCheckInput): boolean => {
   return !(isUnexplained(fault) || isBlamedOnChange || mayLoseCalls(input));
 };
 
-export const isOfSuspectRevision = (input: ChangeCheckInput): boolean =>
+export const belongsToSuspectRevision = (input: ChangeCheckInput): boolean =>
   hasEffect(input.change, input.all) &&
   !hasVisiblePart(input) &&
   reachesFault(input) &&

@@ -40,7 +40,7 @@ import {
   mayChangeResponses,
   sendsBadStatements,
 } from './program-fit.ts';
-import { isOfSuspectRevision, rankOf } from './revision.ts';
+import { belongsToSuspectRevision, rankOf } from './revision.ts';
 import { canCauseSymptom } from './symptom-fit.ts';
 import { BEFORE_MS, earliestOf, isAfterOnset, isJustBefore, isSuperseded } from './timing.ts';
 
@@ -226,7 +226,7 @@ const CHECKS = [
   // Only the time points to the rest.
   { name: 'MayLimitPods', verdict: 'Possible', applies: mayLimitPods },
   { name: 'MayBeBadFlag', verdict: 'Possible', applies: mayBeBadFlag },
-  { name: 'Revision', verdict: 'Possible', applies: isOfSuspectRevision },
+  { name: 'Revision', verdict: 'Possible', applies: belongsToSuspectRevision },
 ] as const satisfies readonly ChangeCheck[];
 
 /** A verdict, and the check that gave it. */
