@@ -32,19 +32,20 @@ export const byReadyPods = (before: number, now: number, doNewPodsFail: boolean)
  */
 export const EVIDENCE = { slight: 1, hint: 3.5, clear: 4.5, proof: 7 } as const;
 
-export type Steps = readonly ComparedStep[];
+export type RequestSteps = readonly ComparedStep[];
 /** Who served a request. `unassigned`: the telemetry does not say which pod. */
 type Side = 'trial' | 'others' | 'unassigned';
 
-export const sumOf = (steps: Steps, ...sides: readonly Side[]): Outcomes =>
+export const sumOf = (steps: RequestSteps, ...sides: readonly Side[]): Outcomes =>
   steps
     .flatMap((step) => sides.map((side) => step[side]))
     .reduce((a, b) => ({ total: a.total + b.total, bad: a.bad + b.bad }), { total: 0, bad: 0 });
 
-export const allOf = (steps: Steps): Outcomes => sumOf(steps, 'trial', 'others', 'unassigned');
+export const allOf = (steps: RequestSteps): Outcomes =>
+  sumOf(steps, 'trial', 'others', 'unassigned');
 
 /** Adds up the requests of the steps that lie within a period. */
-export const allWithin = (steps: Steps, fromMs: UnixMs, toMs: UnixMs): Outcomes =>
+export const allWithin = (steps: RequestSteps, fromMs: UnixMs, toMs: UnixMs): Outcomes =>
   allOf(steps.filter((each) => each.fromMs >= fromMs && each.toMs <= toMs));
 
 /** The fraction of requests that failed or were slow. NaN without requests, so that no comparison holds. */
@@ -77,7 +78,7 @@ const isWorse = (before: Outcomes, after: Outcomes): boolean =>
  * Compares the failed requests before a step (`actedMs`) and since it took effect (`effectiveMs`). Returns both sums if
  * the share has risen at once and stayed up, which is the verdict `Worse`.
  */
-export const lastingRise = (steps: Steps, actedMs: UnixMs, effectiveMs: UnixMs) => {
+export const lastingRise = (steps: RequestSteps, actedMs: UnixMs, effectiveMs: UnixMs) => {
   const halfWindowMs = WINDOW_MS.least / 2;
   const untilMs = Math.max(effectiveMs, ...steps.map(({ toMs }) => toMs));
   const before = allWithin(steps, actedMs - WINDOW_MS.before, actedMs);

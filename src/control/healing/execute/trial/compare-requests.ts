@@ -15,7 +15,7 @@ import type {
   TrialVerdict,
 } from '../../../../base/domain/actions/trial.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import { allOf, EVIDENCE, isBelow, type Steps, share, sumOf } from '../shared/verdict.ts';
+import { allOf, EVIDENCE, isBelow, type RequestSteps, share, sumOf } from '../shared/verdict.ts';
 
 /** Factors by which one share is compared with another. */
 const FACTOR = {
@@ -71,37 +71,38 @@ export interface RequestResult {
 }
 
 /** The first, second or last third of the steps, for the index 0, 1 or 2. */
-const third = (steps: Steps, index: number): Steps =>
+const third = (steps: RequestSteps, index: number): RequestSteps =>
   steps.slice(Math.floor((index * steps.length) / 3), Math.floor(((index + 1) * steps.length) / 3));
 
-const inEachThird = (steps: Steps, holds: (part: Steps) => boolean): boolean =>
+const inEachThird = (steps: RequestSteps, holds: (part: RequestSteps) => boolean): boolean =>
   [0, 1, 2].every((index) => holds(third(steps, index)));
 
-const lengthMs = (steps: Steps): number => (steps.at(-1)?.toMs ?? 0) - (steps[0]?.fromMs ?? 0);
+const lengthMs = (steps: RequestSteps): number =>
+  (steps.at(-1)?.toMs ?? 0) - (steps[0]?.fromMs ?? 0);
 
 /**
  * A source's first report may include time before the trial. The steps must span two reports, so that the last third
  * is free of that.
  */
-const isLongEnough = (steps: Steps, { minMs, resolutionMs }: RequestComparison): boolean =>
+const isLongEnough = (steps: RequestSteps, { minMs, resolutionMs }: RequestComparison): boolean =>
   lengthMs(steps) >= Math.max(minMs, 2 * resolutionMs);
 
 /** What is compared with what. Each function sums its side's requests in the given steps. */
 interface Design {
   readonly basis: RequestResult['basis'];
-  readonly trial: (steps: Steps) => Outcomes;
-  readonly control: (steps: Steps) => Outcomes;
+  readonly trial: (steps: RequestSteps) => Outcomes;
+  readonly control: (steps: RequestSteps) => Outcomes;
   /**
    * The fraction of the control's share that remains if the remedy works. It is above 0 only for `Mixed`: with three
    * untreated pods, curing the fourth leaves 3/4 of the failures.
    */
   readonly remaining: number;
   /** The requests that show whether the fault goes on without the remedy. */
-  readonly untreated: (steps: Steps) => Outcomes;
+  readonly untreated: (steps: RequestSteps) => Outcomes;
 }
 
 /** Chooses the best control that the telemetry has. */
-const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
+const designOf = (before: RequestSteps, during: RequestSteps, otherPods: number): Design => {
   const stepsWithRequests = before.filter((step) => allOf([step]).total > 0);
   const againstBefore: Design = {
     basis: 'Before',
@@ -113,7 +114,7 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
   };
   if (otherPods === 0) return againstBefore;
 
-  const trial = (steps: Steps) => sumOf(steps, 'trial');
+  const trial = (steps: RequestSteps) => sumOf(steps, 'trial');
   const trialTotal = trial(during).total;
   const others = sumOf(during, 'others');
   // Pods that hang report nothing. If the other pods report almost no requests, the unassigned ones, which only a
@@ -128,7 +129,7 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
       untreated: allOf,
     };
 
-  const control = (steps: Steps) =>
+  const control = (steps: RequestSteps) =>
     areOthersSilent ? sumOf(steps, 'others', 'unassigned') : sumOf(steps, 'others');
   // Clients that reconnect after a failure all end up at the pod that works, which leaves no control.
   const areOthersAbandoned =
@@ -143,7 +144,7 @@ const designOf = (before: Steps, during: Steps, otherPods: number): Design => {
  * Returns whether the share of all pods together stays at the level that one cured pod would leave. A fault that fades
  * by itself passes through that level too, but keeps falling.
  */
-const staysAtLevel = (steps: Steps, expectedShare: number): boolean => {
+const staysAtLevel = (steps: RequestSteps, expectedShare: number): boolean => {
   const first = allOf(third(steps, 0));
   const last = allOf(third(steps, 2));
   return (
@@ -154,7 +155,10 @@ const staysAtLevel = (steps: Steps, expectedShare: number): boolean => {
 };
 
 /** Returns whether the trial side is clearly better, overall and in each third, while the fault goes on elsewhere. */
-const isBetter = (steps: Steps, { trial, control, remaining, untreated }: Design): boolean => {
+const isBetter = (
+  steps: RequestSteps,
+  { trial, control, remaining, untreated }: Design,
+): boolean => {
   const controlShare = share(control(steps));
   const hasEnoughRequests = trial(steps).total >= MIN_REQUESTS;
   const isMixed = remaining !== 0;
@@ -174,7 +178,7 @@ const isBetter = (steps: Steps, { trial, control, remaining, untreated }: Design
 /**
  * Returns whether the trial side fails about as often as the control, and clearly more often than a cure would leave.
  */
-const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): boolean => {
+const failsLikeControl = (steps: RequestSteps, { trial, control, remaining }: Design): boolean => {
   const actual = trial(steps);
   const controlShare = share(control(steps));
   // What the same number of requests would have shown if the remedy worked.
@@ -187,8 +191,15 @@ const failsLikeControl = (steps: Steps, { trial, control, remaining }: Design): 
  * Retries hide the cure of one pod among several: they keep the share of failures up, or end more of them than that pod
  * serves. So this counts failures by time. It needs evidence only to overrule `NotBetter`.
  */
-const failsLessOften = (before: Steps, during: Steps, verdict: TrialVerdict): boolean => {
-  const byTime = (steps: Steps): Outcomes => ({ total: lengthMs(steps), bad: allOf(steps).bad });
+const failsLessOften = (
+  before: RequestSteps,
+  during: RequestSteps,
+  verdict: TrialVerdict,
+): boolean => {
+  const byTime = (steps: RequestSteps): Outcomes => ({
+    total: lengthMs(steps),
+    bad: allOf(steps).bad,
+  });
   const nats = verdict === 'NotBetter' ? EVIDENCE.hint : 0;
   const beganPromptly = share(byTime(third(during, 0))) < share(byTime(before));
   // Otherwise the new pod may fail even more, and only fewer requests arrive.
@@ -204,8 +215,8 @@ const failsLessOften = (before: Steps, during: Steps, verdict: TrialVerdict): bo
  */
 const verdictOn = (
   input: RequestComparison,
-  before: Steps,
-  during: Steps,
+  before: RequestSteps,
+  during: RequestSteps,
   design: Design,
 ): TrialVerdict => {
   const trial = design.trial(during);
@@ -230,7 +241,7 @@ const verdictOn = (
   const mayGetCredit = design.basis !== 'Before' || improvedPromptly;
   // The second half is also judged by itself, because a new process may be slow at first.
   const secondHalf = during.slice(Math.floor(during.length / 2));
-  const isBetterIn = (steps: Steps) => isLongEnough(steps, input) && isBetter(steps, design);
+  const isBetterIn = (steps: RequestSteps) => isLongEnough(steps, input) && isBetter(steps, design);
   if (mayGetCredit && (isBetterIn(during) || isBetterIn(secondHalf))) return 'Better';
   if (isBelow(design.untreated(secondHalf), allOf(before), FACTOR.recovered, EVIDENCE.proof))
     return 'OthersRecovered';
