@@ -71,7 +71,7 @@ const mayShareOrigin = ({ origin: a }: Deployed, { origin: b }: Deployed): boole
   a === undefined || b === undefined || idOf(a) === idOf(b);
 
 /** Returns whether the labels of an object name the release of a `Release`. */
-export const isOfRelease = (object: Deployed, release: Deployed): boolean =>
+export const belongsToRelease = (object: Deployed, release: Deployed): boolean =>
   object.origin !== undefined && mayShareOrigin(object, release);
 
 export const isSameDeployer = (a: Deployer, b: Deployer): boolean =>
@@ -152,7 +152,7 @@ const partsOf = (writes: readonly ObservedChange[]): readonly Deploy[] => {
   const byRevision = Map.groupBy(writes, (write) => {
     if (write.kind === 'Release') return write;
     const release = releases.findLast(
-      (each) => isOfRelease(write, each) && each.atMs <= write.atMs + SKEW_MS,
+      (each) => belongsToRelease(write, each) && each.atMs <= write.atMs + SKEW_MS,
     );
     // A later write may belong to a revision that has not been scraped yet.
     return release && write.atMs <= (release.knownUntilMs ?? release.atMs) ? release : write;

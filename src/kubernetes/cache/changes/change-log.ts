@@ -17,7 +17,7 @@ import {
   OVERWRITE_MS,
   type WorkloadChange,
 } from '../../../base/domain/diagnosis/change.ts';
-import { isOfRelease } from '../../../base/domain/diagnosis/deploy.ts';
+import { belongsToRelease } from '../../../base/domain/diagnosis/deploy.ts';
 import { setNewest } from '../../../base/domain/runtime/bounded-cache.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { ADAPTERS } from '../../objects/changes/adapters.ts';
@@ -172,7 +172,7 @@ export class ChangeLog {
         consumers ??= this.consumers(namespace);
         if (change.kind === 'Secret') this.#seeSecret(change, consumers);
         // Flux stores revisions as Helm's CLI does, but those are not for `helm rollback`.
-        else if (consumers.some((each) => isOfRelease(each, change)))
+        else if (consumers.some((each) => belongsToRelease(each, change)))
           this.#entries.add({ change, scopes: [] });
       }
     }

@@ -9,7 +9,7 @@ import type {
   ObservedChange,
   Origin,
 } from '../../../base/domain/diagnosis/change.ts';
-import { isOfRelease } from '../../../base/domain/diagnosis/deploy.ts';
+import { belongsToRelease } from '../../../base/domain/diagnosis/deploy.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { ScopedChange } from '../../objects/changes/snapshot.ts';
 import { type ConfigurationUse, usesOf } from '../../objects/configuration.ts';
@@ -122,7 +122,7 @@ export const REACHES: Readonly<Record<ChangeKind, Rule>> = {
   Settings: (entry, reached) =>
     [isItself, selectsIt, routesToIt, namesIt].some((rule) => rule(entry, reached)) ||
     reached.uses.map(keyOf).includes(keyOf(entry.change.object)),
-  Release: ({ change }, reached) => isOfRelease(reached, change),
+  Release: ({ change }, reached) => belongsToRelease(reached, change),
   // A pod that keeps running on a node is not affected by its cordon.
   Node: ({ change: { object, atMs }, scopes }, { pods }) =>
     pods.some(({ facts, readySinceMs }) =>

@@ -2,7 +2,7 @@
 /** Puts a change that kube-state-metrics has shown into the context of what the watches have seen. Pure. */
 
 import { isMetadataOnly, type ObservedChange } from '../../../base/domain/diagnosis/change.ts';
-import { DEPLOY_MS, isOfRelease } from '../../../base/domain/diagnosis/deploy.ts';
+import { belongsToRelease, DEPLOY_MS } from '../../../base/domain/diagnosis/deploy.ts';
 import type { SeenJob } from '../../../base/domain/diagnosis/migration.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { type Consumer, usesOfChange } from './reach.ts';
@@ -23,7 +23,7 @@ const lastWriteMs = (
   { changes, jobs }: Context,
 ): UnixMs => {
   const writes = changes.filter(
-    (each) => each.manager !== '' && each.atMs <= untilMs && isOfRelease(each, release),
+    (each) => each.manager !== '' && each.atMs <= untilMs && belongsToRelease(each, release),
   );
   const hooks = jobs.filter(
     ({ createdMs }) => createdMs >= release.atMs && createdMs <= release.atMs + DEPLOY_MS.usual,
@@ -45,7 +45,8 @@ export const inContext = (secret: ObservedChange, context: Context): ObservedCha
       each.kind === 'Release' && each.atMs <= atMs && lastWriteMs(each, atMs, context) >= sinceMs,
   );
   const release =
-    releases.findLast((each) => users.some((user) => isOfRelease(user, each))) ?? releases.at(-1);
+    releases.findLast((each) => users.some((user) => belongsToRelease(user, each))) ??
+    releases.at(-1);
   if (release === undefined && users.length === 0) return undefined;
   const isRelabeled =
     context.relabeledMs >= sinceMs ||

@@ -12,7 +12,7 @@ import {
   isRestartOnly,
   type WorkloadChange,
 } from '../change.ts';
-import { DEPLOY_MS, isDeployTool, isOfRelease } from '../deploy.ts';
+import { belongsToRelease, DEPLOY_MS, isDeployTool } from '../deploy.ts';
 import { LOAD_FAULT_KINDS } from '../fault.ts';
 import {
   failsToConnect,
@@ -72,7 +72,7 @@ const hasVisiblePart = ({ change: release, all, fault }: ChangeCheckInput): bool
       change.atMs >= release.atMs - DEPLOY_MS.usual &&
       !isAfterOnset(change, fault) &&
       (hasEffect(change, all) || (change.kind === 'Template' && fault.release === 'Cleared')) &&
-      isOfRelease(change, release),
+      belongsToRelease(change, release),
   );
 
 /** Nothing about the change suggests how it could cause a fault. */

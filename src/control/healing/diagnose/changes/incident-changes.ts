@@ -9,7 +9,7 @@
 
 import type { Incident } from '../../../../api/incident.ts';
 import type { Versions } from '../../../../base/domain/actions/revert.ts';
-import { isOfRelease } from '../../../../base/domain/diagnosis/deploy.ts';
+import { belongsToRelease } from '../../../../base/domain/diagnosis/deploy.ts';
 import { visibleIn } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
@@ -125,7 +125,7 @@ export class IncidentChanges {
     return involved.map((each) => ({
       ...each,
       isAddressed: isAddressed?.(each.workload.uid ?? '') === true,
-      sharesRelease: release !== undefined && isOfRelease(deployerOf(each.workload), release),
+      sharesRelease: release !== undefined && belongsToRelease(deployerOf(each.workload), release),
     }));
   }
 

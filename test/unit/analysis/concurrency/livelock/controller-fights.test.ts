@@ -152,7 +152,7 @@ describe('a fight', () => {
 
   it('costs the watch a few hundred bytes for each workload', () => {
     const { kept } = watch([GIT]);
-    expect(kept.length).toBeLessThan(600);
+    expect(kept.length).toBeLessThan(700);
     expect(kept).not.toMatch(/managedFields|hunter2/);
   });
 });
