@@ -20,6 +20,7 @@ interface World {
   readonly denied?: readonly string[];
   readonly args?: readonly string[];
   readonly lacksRss?: string;
+  readonly hasNoMemory?: boolean;
 }
 
 const findings = async (world: World) => {
@@ -35,7 +36,7 @@ const findings = async (world: World) => {
   };
   const row = {
     workload: { namespace: world.lacksRss, name: 'web' },
-
+    signals: { resources: { newestMs: world.hasNoMemory ? null : 0 } },
     lacksRss: true,
   };
   const canned = new CannedTransport([
@@ -63,6 +64,7 @@ const upgrade = (values: string) => ({
 
 it.each<[World, object[]]>([
   [{ lacksRss: 'elsewhere' }, [{ state: 'fine' }]],
+  [{ lacksRss: 'shop', hasNoMemory: true }, [{ state: 'fine' }]],
   [{ mode: 'Observe', denied: ['nodes'] }, []],
   [{ served: 'pods' }, [{ state: 'note', says: expect.stringContaining('1.33') }]],
   [{ denied: ['nodes'] }, [upgrade('rbac.nodeMetrics=true')]],

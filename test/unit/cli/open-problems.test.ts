@@ -149,11 +149,11 @@ describe('why', () => {
   it('names the rule that an action follows, and not the lack of a cause', async () => {
     const lists = { chain: [], evidence: [], others: [], symptoms: [] };
     const diagnosis = { ...lists, check: 'NotKnown', since: TIME, advice: '' };
-    expect(await run('why web', [incident({ diagnosis })])).toContain('NotKnown');
+    expect(await run('why web', [incident({ diagnosis })])).toContain('no check found a cause');
     const ruled = action({ rule: {}, step: { name: 'unstick' } }, { phase: 'Verifying' });
     const out = await run('why web', [incident({ diagnosis }), ruled]);
     expect(out).toContain('rule unstick');
-    expect(out).not.toContain('NotKnown');
+    expect(out).not.toContain('no check found a cause');
   });
 });
 

@@ -319,7 +319,7 @@ it.each([false, true])(
     for (const name of ['pager', 'alerts', 'chat']) {
       const sent = JSON.stringify(sentTo(name));
       expect([
-        sent.includes('(locked)') || sent.includes(error.errorClass),
+        sent.includes('a wait for a lock') || sent.includes(error.errorClass),
         sent.includes(error.line),
       ]).toEqual([true, quoteLogs]);
     }
