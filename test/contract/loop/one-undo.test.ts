@@ -76,6 +76,18 @@ it('asks for the template alone with only `rollback`, and says that the setting 
   expect(stage.records[0].spec.approvalCase.reasons).toContain('PartialUndo');
 });
 
+it.each([
+  [240, 0],
+  [900, 1],
+])('after a Recreate, the outage during a pull of %i s gets %i requests', async (pullS, count) => {
+  const policy = { actions: [REVERT], triggers: [{ name: 'outage', unavailable: {} }] };
+  const stage = await RevertStage.healthy({ policy, strategy: { type: 'Recreate' } });
+  stage.cluster.pullS = pullS;
+  upgrade(stage, { LOG: 'b' });
+  await stage.run(720, () => stage.action);
+  expect(undos(stage), stage.incident?.message).toHaveLength(count);
+});
+
 describe('without a healthy version', () => {
   const actions = [ROLLBACK, { name: 'undo', revert: { healthyFor: '1h' } }];
 

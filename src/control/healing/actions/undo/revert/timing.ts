@@ -47,6 +47,8 @@ const OUTLASTS_MS = 15_000;
  * no pod has been faster.
  */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
+/** How long the pull of a new image may prolong the downtime of a rollout. */
+const PULL_MS = 180_000;
 /**
  * The values of `servingSinceMs` for a pod that does not serve. As infinities they can be compared with times: a pod
  * that may start is Ready later than any time, so it is waited for, and a pod that fails gives nothing to wait for.
@@ -136,6 +138,18 @@ const mayBeFixed = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
 const stopsPodsFirst = ({ rollout, desiredReplicas }: WorkloadFacts): boolean =>
   rollout === null ? desiredReplicas === 1 : rollout.strategy === 'Recreate';
 
+/** When the starting pods had their new image; the present while they may still pull it, for up to `PULL_MS`. */
+const pulledMs = (scope: Scope, workload: WorkloadFacts, nowMs: UnixMs): UnixMs => {
+  const deployMs = lastDeployMs(scope);
+  if (!scope.deployed.some((each) => changesWorkload(each, workload) && hasNewImage(each)))
+    return deployMs;
+  const startsMs = scope
+    .podsOf(workload)
+    .filter(({ trouble }) => trouble?.state === 'Starting')
+    .flatMap(({ facts }) => facts.containers.map(({ startedAtMs }) => startedAtMs ?? nowMs));
+  return Math.min(Math.max(deployMs, ...startsMs), deployMs + PULL_MS);
+};
+
 /** Whether the symptoms may be only the downtime of a rollout that stops its pods first. */
 const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean => {
   const { state, symptoms } = scope.context;
@@ -157,7 +171,10 @@ const mayBeRolloutGap = (scope: Scope, onsetMs: UnixMs, nowMs: UnixMs): boolean 
       return isReportedByCallers(each) || isPodOutage || hasEnded;
     });
     // The gap ends with the first Ready pod, or when a pod should have started at the latest.
-    const gapEndMs = Math.min(firstReadyMs, lastDeployMs(scope) + START_MS.unknown);
+    const gapEndMs =
+      firstReadyMs === POD_MAY_START
+        ? pulledMs(scope, workload, nowMs) + START_MS.unknown
+        : firstReadyMs;
     return explainsAll && onsetMs <= firstReadyMs && !symptomsOutlast(scope, gapEndMs, nowMs);
   });
 };
