@@ -34,6 +34,8 @@ export interface FaultFacts {
   readonly isRolledOut?: boolean;
   /** The fault shows in only one of several replicas. */
   readonly affectsOnePod?: boolean;
+  /** All of the cause's several pods but one are Ready. */
+  readonly lacksOnePod?: boolean;
   /** The cause is a workload without a Ready pod. */
   readonly isDown?: boolean;
   /** A pod of the cause is on a node that is not Ready. */

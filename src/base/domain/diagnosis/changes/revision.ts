@@ -5,6 +5,7 @@
  * fault. verdict.ts runs this rule last, so evidence has had its chance to clear the change.
  */
 
+import { UNAVAILABLE } from '../../evidence/outage.ts';
 import {
   isEdit,
   isMetadataOnly,
@@ -148,6 +149,13 @@ const mayLackPods = (fault: FaultFacts): boolean =>
 const mayShowInOnePod = ({ change, role }: Candidate): boolean =>
   (role === 'cause' && (change.kind === 'Template' || isSetting(change))) || cutsCalls(change);
 
+/** An outage names no pod. If it is all that shows, the Ready replicas speak against another workload's change. */
+const showsInOnePod = ({ role, fault }: ChangeCheckInput): boolean =>
+  fault.affectsOnePod === true ||
+  (role !== 'cause' &&
+    fault.lacksOnePod === true &&
+    fault.detectors?.every((detector) => detector === UNAVAILABLE) === true);
+
 /** Calls do not arrive, and the change may have altered their way or their address. */
 const mayLoseCalls = ({ change, fault }: ChangeCheckInput): boolean =>
   (failsToConnect(fault) || hasError(fault, 'Unreachable')) &&
@@ -157,7 +165,7 @@ const mayLoseCalls = ({ change, fault }: ChangeCheckInput): boolean =>
 const hasOtherCause = (input: ChangeCheckInput): boolean => {
   const { change, role, fault } = input;
   if (isKind(fault, 'Volume')) return true;
-  if (fault.affectsOnePod && !mayShowInOnePod(input)) return true;
+  if (showsInOnePod(input) && !mayShowInOnePod(input)) return true;
   if (change.kind === 'Autoscaler' || (change.kind === 'Replicas' && !isRemoval(change)))
     return role !== 'cause' || !mayLackPods(fault);
   // Calls that a NetworkPolicy drops may just seem to wait.

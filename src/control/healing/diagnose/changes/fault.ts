@@ -123,6 +123,7 @@ export const faultOf = (observed: Observed): FaultFacts => {
     isRolledOut:
       template !== undefined && pods.every(({ templateHash }) => templateHash === template),
     affectsOnePod: affectsOnePod(pods, cause),
+    lacksOnePod: pods.length > 1 && pods.filter(({ ready }) => !ready).length === 1,
     isDown: Boolean(cause?.party.workload) && pods.every(({ ready }) => !ready),
     hasLostPod: observed.pods.some(({ trouble }) => trouble?.state === 'NodeLost'),
     waitsFor: failsReadiness ? sharedWaitOf(pods)?.for : undefined,

@@ -228,6 +228,8 @@ it.each<[string, Partial<FaultFacts>, Candidate]>([
   ],
   ['OnlyTime', { kind: 'Database', errors: ['ServerState'] }, { ...ofCallee, role: 'caller' }],
   ['OnlyTime', { affectsOnePod: true }, ofCallee],
+  ['Revision', { ...outage('NotReady'), detectors: ['Unavailable'] }, ofCallee],
+  ['OnlyTime', { ...outage('NotReady'), detectors: ['Unavailable'], lacksOnePod: true }, ofCallee],
   ['OnlyTime', { onsetMs: 120_000 }, ofCallee],
   ['Revision', { isConfirmed: false }, deletion],
   ['OnlyTime', { isConfirmed: false }, { ...deletion, isUnrelated: true }],
