@@ -16,13 +16,13 @@ import type { ExecutionPorts } from '../../src/control/healing/execute/executor-
 import { gather } from '../../src/control/healing/execute/gather/gather.ts';
 import type { ModelObject } from '../../src/offline/simulate/api-server.ts';
 import { rbac } from '../../src/operator/rbac.ts';
+import { folderOf } from '../../tools/generate/reference-actions.ts';
 import { isWrite } from '../model/fault-port.ts';
 import { settle } from '../model/history.ts';
 import { ModelLeadership } from '../model/lease.ts';
 import { OperatorProcess } from '../model/operator-process.ts';
 import { livenessViolations, safetyViolations } from '../model/oracles.ts';
 import { Shop } from '../model/shop.ts';
-import { folderOf } from '../../tools/generate/reference-actions.ts';
 
 /** Lets everything pass: what an action does must hold whatever the guards would have said. */
 const evaluate = () => null;
