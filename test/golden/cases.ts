@@ -41,6 +41,7 @@ export const SHORT: readonly string[] = [
   'heal-dropping-pooler',
   'heal-errors-without-a-lead',
   'heal-frozen-pooler',
+  'heal-frozen-store-after-a-deploy',
   'heal-full-volume',
   'heal-hanging-process',
   'heal-kill-switch',

@@ -40,7 +40,7 @@ it('brings back a pruned ConfigMap together with the template that names it', as
   await expectHealed(stage);
   expect(containerOf(stage).envFrom).toEqual([{ configMapRef: { name: 'web' } }]);
   expect(stage.incident.changes).toContainEqual(
-    expect.objectContaining({ name: 'web-5f2c', suspect: true }),
+    expect.objectContaining({ kind: 'Deployment', suspect: true }),
   );
 });
 
