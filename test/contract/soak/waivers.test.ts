@@ -34,8 +34,8 @@ it('asks before it ends a maintenance, and the oracle notices if it does not', a
   const episode = episodeOf([intended, 'maintenance']);
   const { recorder } = await examine(episode);
   expect(recorder.records.at(-1)?.object.spec.approvalCase?.reasons).toEqual([
-    'UndoesDeploy',
     'MayBeIntended',
+    'UndoesDeploy',
     'NotSideBySide',
   ]);
   // The operator then sees an ordinary setting.
