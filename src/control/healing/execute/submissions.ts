@@ -86,7 +86,7 @@ const shouldTryNext = (plan: Plan, reason: string, next: Plan): boolean => {
   // The next plan is a revert that is known to be impossible. It is submitted only for its explanation, which is useful
   // only if this plan has found no way back either.
   if (next.revert?.refusal) return reason === 'NoWayBack';
-  // Another writer stands in only where this one never can write. Any other refusal may end, or would apply again.
+  // Another writer is used only where this one never can write. Any other refusal may end, or would apply again.
   if (isUndo(plan.step.action) && isUndo(next.step.action) && plan.step.action !== next.step.action)
     return (next.revert ? NOT_BY_HISTORY : NEVER_AS_A_WHOLE).includes(reason);
   // If a revert has to wait, as for another request about the same deploy, so does the next plan.

@@ -61,7 +61,7 @@ const historyFor = (problem: PlanInput, scope: Scope, writers: Writers): readonl
   return awaitedBy(scope, problem, rollback) ? [] : guessedRollback(problem, rollback, scope);
 };
 
-/** Both writers would do the same for one template, so patches only stand in where the history fails. */
+/** Both writers would do the same for one template, so patches are used only where the history fails. */
 const forOneTemplate = (
   problem: PlanInput,
   scope: Scope,

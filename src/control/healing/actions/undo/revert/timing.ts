@@ -43,7 +43,7 @@ const TRANSIENT_MS = 60_000;
  */
 const OUTLASTS_MS = 15_000;
 /**
- * A new pod gets twice the fastest known start, plus `margin`, to become Ready. `unknown` stands in for that start if
+ * A new pod gets twice the fastest known start, plus `margin`, to become Ready. `unknown` is used for that start if
  * no pod has been faster.
  */
 const START_MS = { unknown: 120_000, margin: 30_000 } as const;
