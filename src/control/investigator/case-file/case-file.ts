@@ -4,6 +4,7 @@
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import type { LogPlace } from '../../../base/domain/telemetry/log-text.ts';
 import type { KubeObject, ResourceType } from '../../../kubernetes/client/resource.ts';
+import type { MenuEntry } from '../menu/menu.ts';
 
 /** The most characters of the text, with its headings and the menu. */
 export const MAX_CASE_CHARS = 24_000;
@@ -53,7 +54,7 @@ export interface CaseFile {
   /** A digest of what makes the file stale when it changes. */
   readonly basis: string;
   readonly items: readonly CaseItem[];
-  readonly menu: readonly { readonly id: string }[];
+  readonly menu: readonly MenuEntry[];
 }
 
 /** Reads with the credentials of whoever wants the file. Each method throws if it is refused or fails. */
