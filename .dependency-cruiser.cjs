@@ -94,6 +94,7 @@ const MAY_IMPORT = {
   'control/healing': [...BELOW_CONTROLLERS, 'control/gitops', 'theory', 'analysis'],
   'control/scaling': [...BELOW_CONTROLLERS, 'control/gitops', 'theory'],
   'control/quorum': ['base/credential-file.ts', ...BELOW_CONTROLLERS, 'theory', 'analysis'],
+  'control/investigator': [...BELOW_CONTROLLERS, 'control/healing', 'analysis/signals/logs'],
   'control/notifications': [
     'base/domain',
     'api',
@@ -125,6 +126,7 @@ const MAY_IMPORT = {
     'control/healing',
     'control/scaling',
     'control/quorum',
+    'control/investigator',
     'control/notifications',
     'control/status',
     'ingestion',
@@ -232,6 +234,7 @@ const MAY_IMPORT = {
     'control/gitops/source-text.ts',
     'control/incidents/concurrency-text.ts',
     'control/incidents/concurrency-drawing.ts',
+    'control/investigator',
     'control/scaling/decide',
     'control/quorum/decide',
     'control/quorum/option-obstacles.ts',

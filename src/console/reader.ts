@@ -110,6 +110,8 @@ export interface Reader {
     workload: WorkloadId,
     error: IncidentInvestigation['errors'][number],
   ): Promise<Part<string>>;
+  /** The text of an Incident's case file, read with the user's permissions. */
+  caseFile?(incident: ObjectId): Promise<Part<string>>;
   /** The pods alone. */
   podRows?(workload: WorkloadId): Promise<PodsView['pods']>;
   podTotals?(namespace: string): Promise<Part<TotalsByOwner>>;

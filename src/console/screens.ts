@@ -67,6 +67,7 @@ const PARAMS = {
     health: z.string().optional(),
   }),
   incident: objectId.extend({ ...link, live: z.enum(['false']).optional() }),
+  'case-file': objectId,
   approvals: filter.extend(link),
   map: filter.extend({ focus: z.string().max(4_096).optional() }),
   workload: objectId.extend({ kind: objectName }),
@@ -220,6 +221,9 @@ const wholeLinesOf = ({ reader }: ScreenData, found: AnyIncident) => {
   return Promise.all((errors ?? []).flatMap((error) => reader.wholeLine?.(workload, error) ?? []));
 };
 
+const hasCaseFiles = ({ reader, settings }: ScreenData): boolean =>
+  reader.caseFile !== undefined && !settings.hidesValues;
+
 const incident: Screen<'incident'> = async (data, { namespace, name, live: wanted, ...params }) => {
   const { reader, settings } = data;
   const [incidents, all] = await Promise.all([data.incidents(), data.actions()]);
@@ -256,8 +260,15 @@ const incident: Screen<'incident'> = async (data, { namespace, name, live: wante
     extras: { ...extrasOf(found), fix },
     ...(live && { live }),
     ...(wholeLines.length > 0 && { wholeLines }),
+    ...(hasCaseFiles(data) && { hasCaseFile: true }),
   };
 };
+
+const caseFile: Screen<'case-file'> = async (data, id) => ({
+  text:
+    (hasCaseFiles(data) && (await data.reader.caseFile?.(id))) ||
+    absent('the case file', 'NotRecorded', 'Only a live cluster has case files.', null),
+});
 
 const approvals: Screen<'approvals'> = async (data, params) => {
   const [requests, decisions] = await Promise.all([allRequests(data, params), data.approvals()]);
@@ -447,6 +458,7 @@ const SCREENS: { readonly [Name in ViewName]: Screen<Name> } = {
   session,
   overview,
   incident,
+  'case-file': caseFile,
   approvals,
   map,
   workload,

@@ -4,6 +4,7 @@ import type { Subcommand } from '../subcommand.ts';
 import { analyze } from './analyze.ts';
 import { approve } from './approve.ts';
 import { backtest } from './backtest.ts';
+import { caseFile } from './case-file.ts';
 import { completion } from './completion.ts';
 import { demo } from './demo.ts';
 import { diff } from './diff.ts';
@@ -35,6 +36,7 @@ export const commands: readonly Subcommand[] = [
   watch,
   why,
   explain,
+  caseFile,
   fix,
   status,
   report,

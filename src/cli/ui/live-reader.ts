@@ -21,11 +21,14 @@ import {
   type WithGap,
 } from '../../console/reader.ts';
 import { mapPart, missingIn } from '../../console/views/parts.ts';
+import { caseFileText } from '../../control/investigator/case-file/text.ts';
 import { BUILT_IN, type KubeObject, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { at, listAt } from '../../kubernetes/objects/raw-json.ts';
 import { type Cluster, isAllowed, whoAmI } from '../cluster.ts';
+import { Failure } from '../exit.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { findOnlyWatched } from '../only-watched.ts';
+import { readCaseFile } from '../read-case-file.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { OperatorLink, Presence } from './operator-link.ts';
 import { bindCommand, type Caller, explainFailure, grantCommand } from './remedies.ts';
@@ -154,6 +157,17 @@ export class LiveReader implements Reader {
     error: IncidentInvestigation['errors'][number],
   ): Promise<Part<string>> {
     return readWholeLine(this.#podSource(workload), workload.namespace, error);
+  }
+
+  caseFile({ namespace, name }: ObjectId): Promise<Part<string>> {
+    return this.#read(`case file ${namespace}/${name}`, 'the case file', async () => {
+      const cluster = this.#parts.cluster.in(namespace);
+      return caseFileText(await readCaseFile(cluster, { incident: name }, this.nowMs));
+    }).catch((error: unknown) => {
+      if (!(error instanceof Failure)) throw error;
+      const message = `Incident ${name} was not found in namespace ${namespace}.`;
+      return { missing: { what: 'the case file', reason: 'NotFound', message, command: null } };
+    });
   }
 
   podRows(workload: WorkloadId): Promise<PodsView['pods']> {

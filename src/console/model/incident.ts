@@ -191,4 +191,6 @@ export interface IncidentView extends ViewBase {
   readonly live?: PodsView;
   /** The first errors of the investigation with their data. They are read with the user's permissions, and never stored. */
   readonly wholeLines?: readonly Part<string>[];
+  /** A recording has none. */
+  readonly hasCaseFile?: true;
 }

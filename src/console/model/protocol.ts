@@ -8,7 +8,7 @@
 import type { ApprovalsView, RequestId, RequestParams } from './approvals.ts';
 import type { IncidentView } from './incident.ts';
 import type { OverviewView } from './overview.ts';
-import type { ObjectId, PauseTarget, WorkloadId } from './parts.ts';
+import type { ObjectId, Part, PauseTarget, WorkloadId } from './parts.ts';
 import type { PoliciesView } from './policies.ts';
 import type { QuorumView } from './quorum.ts';
 import type { ServiceMapView } from './service-map.ts';
@@ -46,6 +46,11 @@ export interface Views {
     readonly view: OverviewView;
   };
   readonly incident: { readonly params: ObjectId & RequestParams; readonly view: IncidentView };
+  /** For download. It is read only when it is asked for. */
+  readonly 'case-file': {
+    readonly params: ObjectId;
+    readonly view: { readonly text: Part<string> };
+  };
   readonly approvals: { readonly params: Filter & RequestParams; readonly view: ApprovalsView };
   readonly map: {
     /** `focus` is the id of a node. */

@@ -28,6 +28,11 @@ const read = async (
   return typeof body !== 'string' || GONE.test(body) ? null : body;
 };
 
+interface Tail {
+  readonly lines: number;
+  readonly bytes: number;
+}
+
 /** How often a tail is read again with fewer lines. */
 const MAX_REREADS = 3;
 /** The share of the lines that fitted which is asked for next, since later lines may be longer. */
@@ -40,7 +45,7 @@ const MARGIN = 0.8;
 const readTail = async (
   cluster: Requester,
   from: LogPlace,
-  limits: { readonly lines: number; readonly bytes: number },
+  limits: Tail,
   query: Readonly<Record<string, string>> = {},
 ): Promise<{ readonly log: string | null; readonly isShortened: boolean }> => {
   const limitBytes = String(limits.bytes);
@@ -63,7 +68,11 @@ export const readLogEnd = async (cluster: Requester, from: LogPlace): Promise<re
   maskedLines((await readTail(cluster, from, { lines: 200, bytes: 1_048_576 })).log ?? '');
 
 /** Reads a part of a log with the node's timestamps. It is not masked. @throws also if the log is gone, with `code` 410 */
-export const readLogPart = async (cluster: Requester, from: LogRequest): Promise<string> => {
+export const readLogPart = async (
+  cluster: Requester,
+  from: LogRequest,
+  tail: Tail = LOG_PART,
+): Promise<string> => {
   const query = { timestamps: 'true' };
   const readSince = (sinceMs: number) =>
     read(cluster, from, {
@@ -73,7 +82,7 @@ export const readLogPart = async (cluster: Requester, from: LogRequest): Promise
     });
   const { log, isShortened } =
     from.sinceMs === undefined
-      ? await readTail(cluster, from, LOG_PART, query)
+      ? await readTail(cluster, from, tail, query)
       : { log: await readSince(from.sinceMs), isShortened: false };
   if (log === null)
     throw Object.assign(new Error(`the node no longer has the log of pod ${from.pod}`), {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The case file: what is known about one Incident or workload, as numbered items, and the menu of what can be done. */
 
+import type { LogRequest } from '../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
-import type { LogPlace } from '../../../base/domain/telemetry/log-text.ts';
 import type { KubeObject, ResourceType } from '../../../kubernetes/client/resource.ts';
 import type { MenuEntry } from '../menu/menu.ts';
 
@@ -39,10 +39,12 @@ export interface CaseWorkload {
 }
 
 /** What a case file is made for: an Incident by its name, or a workload, whose open Incident is used if it has one. */
-export type CaseSubject = { readonly namespace: string } & (
-  | { readonly incident: string }
-  | { readonly workload: CaseWorkload }
-);
+export type CaseRequest = {
+  /** If false, no log is read, and the file is as with `no-log-quotes`. */
+  readonly quotes?: boolean;
+} & ({ readonly incident: string } | { readonly workload: CaseWorkload });
+
+export type CaseSubject = CaseRequest & { readonly namespace: string };
 
 export interface CaseFile {
   readonly namespace: string;
@@ -59,10 +61,10 @@ export interface CaseFile {
 
 /** Reads with the credentials of whoever wants the file. Each method throws if it is refused or fails. */
 export interface CaseReader {
-  /** Returns no objects for a type that the cluster does not have. The namespace is ignored for a type that has none. */
+  /** Returns no objects for a type that the cluster does not have. */
   list(type: ResourceType, namespace: string): Promise<readonly KubeObject[]>;
   /** Reads the Namespace itself, for its opt-out from quotes. */
   namespace(name: string): Promise<KubeObject>;
-  /** Reads the end of a log, with the node's timestamps. */
-  log(place: LogPlace): Promise<string>;
+  /** Reads a log with the node's timestamps: its end, or what follows `sinceMs`. */
+  log(from: LogRequest): Promise<string>;
 }

@@ -35,9 +35,10 @@ export interface LoggedError {
   readonly isState?: true;
 }
 
-const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)(?: |$)/;
+/** What the kubelet puts before each line. */
+export const TIMESTAMP = /^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d{1,9})?(?:Z|[+-]\d\d:\d\d)(?: |$)/;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: a terminal's colors
-const INVISIBLE = /\x1b\[[\d;]*[a-zA-Z]|[\r\ufeff]/g;
+export const INVISIBLE = /\x1b\[[\d;]*[a-zA-Z]|[\r\ufeff]/g;
 const MAX_QUOTE = 240;
 /** How many characters a shortened text keeps after the phrase that shows its class. */
 const AFTER_PHRASE = 60;

@@ -14,7 +14,6 @@ import { Card, Facts } from '../../ui/card.tsx';
 import { Clamp } from '../../ui/clamp.tsx';
 import { Command } from '../../ui/command.tsx';
 import { Disclosure } from '../../ui/disclosure.tsx';
-import { Icon } from '../../ui/icon.tsx';
 import { Impact, Standing } from '../../ui/incident-table.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
@@ -27,20 +26,13 @@ import { Matrix } from '../quorum/matrix.tsx';
 import { Changes } from './changes.tsx';
 import { Diagnosis } from './diagnosis.tsx';
 import { Evidence } from './evidence.tsx';
+import { Exports } from './exports.tsx';
 import { Findings } from './findings.tsx';
 import { Fix } from './fix.tsx';
 import { Guards } from './guards.tsx';
 import { Investigation } from './investigation.tsx';
 import { Events, Log, Pods } from './pods.tsx';
 import { Response, Timeline } from './response.tsx';
-
-const download = ({ fileName, markdown }: IncidentDetail['postMortem']): void => {
-  const link = document.createElement('a');
-  link.href = URL.createObjectURL(new Blob([markdown], { type: 'text/markdown' }));
-  link.download = fileName;
-  link.click();
-  URL.revokeObjectURL(link.href);
-};
 
 const factsOf = (incident: WithLog) => ({
   Workload: incident.object ? null : <WorkloadLink workload={incident.workload} />,
@@ -307,10 +299,7 @@ export const IncidentScreen = (id: ObjectId) => {
   const loaded = useView('incident', { ...id, ...useRequestParams() });
   const shown = loaded.view?.incident.value;
   const exportButton = shown && (
-    <button type="button" onClick={() => download(shown.postMortem)}>
-      <Icon name="download" />
-      Export post-mortem
-    </button>
+    <Exports id={id} postMortem={shown.postMortem} hasCaseFile={loaded.view?.hasCaseFile} />
   );
   return (
     <Screen

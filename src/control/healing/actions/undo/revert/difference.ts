@@ -138,17 +138,22 @@ const isPlainSetting = (line: string): boolean =>
   /^\s*"?[\w.-]+"?\s*[:=]\s*"?[\w.-]{1,12}"?,?\s*$/.test(line);
 
 /**
+ * Whether a value is a file in a ConfigMap that is not named like a secret. With a harmless text, `isConfidential`
+ * tests the name alone.
+ */
+const isOrdinaryFile = (path: string, text: string): boolean =>
+  path.startsWith('data.') &&
+  text.includes('\n') &&
+  text.length <= MAX_VALUE.length &&
+  !isConfidential(path, 'a value');
+
+/**
  * Returns the changed lines of a file in a ConfigMap that has a credential somewhere, so that one password does not
  * hide the whole file. Returns `{}`, which shows nothing, unless those lines are plain settings that masking leaves
  * alone.
  */
 const harmlessLines = (path: string, now: string, after: string) => {
-  const files = [now, after];
-  const isFile = (text: string) => text.includes('\n') && text.length <= MAX_VALUE.length;
-  // With a harmless text, `isConfidential` tests the name alone: nothing is shown of a file that is named like a
-  // secret.
-  if (!path.startsWith('data.') || !files.every(isFile) || isConfidential(path, 'a value'))
-    return {};
+  if (!isOrdinaryFile(path, now) || !isOrdinaryFile(path, after)) return {};
   const shown = changedLines(now, after);
   const masked = changedLines(redact(now), redact(after));
   const isShown = (text: string) =>
@@ -158,6 +163,17 @@ const harmlessLines = (path: string, now: string, after: string) => {
   return shown && isDeepStrictEqual(shown, masked) && Object.values(shown).every(isShown)
     ? shown
     : {};
+};
+
+/** Returns what may be shown of one value: all of it, only the plain settings of a file with a credential, or nothing. */
+export const shownValue = (path: string, value: unknown): string | undefined => {
+  const text = valueText(value) ?? '';
+  if (!isConfidential(path, text)) return text;
+  if (!isOrdinaryFile(path, text)) return undefined;
+  const unmasked = new Set(redact(text).split('\n'));
+  const isShown = (line: string) =>
+    unmasked.has(line) && isPlainSetting(line) && !isConfidential(path, line);
+  return text.split('\n').filter(isShown).join('\n') || undefined;
 };
 
 /** Builds a row of the table. A row with only a `path` names the field and hides its values. */
