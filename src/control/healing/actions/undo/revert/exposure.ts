@@ -14,14 +14,14 @@ import {
 import { HPA, isRoute } from '../../../../../base/domain/cluster/restorable-kinds.ts';
 import { isDuring } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
+import { isNoise } from '../../../../../kubernetes/objects/changes/metadata.ts';
 import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
-import { backendsOf } from '../../../../../kubernetes/objects/route-backends.ts';
 import { nameList } from '../../../../safety/object-names.ts';
 import type { ActionFacts } from '../../../execute/action.ts';
 import { isInternalService } from './adapters.ts';
 import { isLastApplied, type ObjectEdit, withValues } from './edits.ts';
 
-/** An object as it is now (`null` if it was deleted), and as the revert would leave it. */
+/** An object as it is now, and as the undo would leave it; `null` where it does not exist. */
 interface Versions {
   readonly now: unknown;
   readonly after: unknown;
@@ -32,19 +32,29 @@ interface Endpoint {
   readonly host: string;
   readonly match: string;
   readonly filters: readonly unknown[];
+  /** The names of those that get its requests. */
+  readonly backends: readonly string[];
 }
 
 const ANY_HOST = 'any host';
 
+const ingressEndpoint = (host: string, match: string, backend: unknown): Endpoint => ({
+  host: host || ANY_HOST,
+  match,
+  filters: [],
+  backends: [textAt(backend, 'service', 'name') || textAt(backend, 'resource', 'name')],
+});
+
 const ingressEndpoints = (route: unknown): readonly Endpoint[] => [
   ...listAt(route, 'spec', 'rules').flatMap((rule) =>
-    listAt(rule, 'http', 'paths').map((path) => ({
-      host: textAt(rule, 'host') || ANY_HOST,
-      match: JSON.stringify([at(path, 'path'), at(path, 'pathType')]),
-      filters: [],
-    })),
+    listAt(rule, 'http', 'paths').map((path) => {
+      const match = JSON.stringify([at(path, 'path'), at(path, 'pathType')]);
+      return ingressEndpoint(textAt(rule, 'host'), match, at(path, 'backend'));
+    }),
   ),
-  ...(at(route, 'spec', 'defaultBackend') ? [{ host: ANY_HOST, match: '', filters: [] }] : []),
+  ...[at(route, 'spec', 'defaultBackend')]
+    .filter(Boolean)
+    .map((each) => ingressEndpoint('', '', each)),
 ];
 
 /** A route without hostnames serves any host, and a rule without matches any request. */
@@ -55,11 +65,15 @@ const httpRouteEndpoints = (route: unknown): readonly Endpoint[] =>
     const filters = [rule, ...listAt(rule, 'backendRefs')].flatMap((each) =>
       listAt(each, 'filters'),
     );
+    const backends = listAt(rule, 'backendRefs')
+      .filter((each) => at(each, 'weight') !== 0)
+      .map((each) => [at(each, 'namespace'), at(each, 'name')].filter(Boolean).join('/'));
     return orAll(listAt(route, 'spec', 'hostnames')).flatMap((host) =>
       orAll(listAt(rule, 'matches')).map((match) => ({
         host: String(host),
         match: JSON.stringify(match),
         filters,
+        backends,
       })),
     );
   });
@@ -68,11 +82,10 @@ const httpRouteEndpoints = (route: unknown): readonly Endpoint[] =>
 const missingIn = <T>(others: readonly unknown[], some: readonly T[]): readonly T[] =>
   some.filter((each) => !others.some((other) => isDeepStrictEqual(other, each)));
 
-const hostsOf = (endpoints: readonly Endpoint[]): string =>
-  nameList([...new Set(endpoints.map(({ host }) => host))]);
+const listed = (names: readonly string[]): string => nameList([...new Set(names)]);
 
-const servicesOf = (route: unknown): readonly string[] =>
-  route ? backendsOf(Object(route)).backends.map(({ service }) => service) : [];
+const hostsOf = (endpoints: readonly Endpoint[]): string =>
+  listed(endpoints.map(({ host }) => host));
 
 const tlsHostsOf = (route: unknown): readonly unknown[] =>
   listAt(route, 'spec', 'tls').flatMap((each) => orAll(listAt(each, 'hosts')));
@@ -83,22 +96,33 @@ interface Exposure {
   readonly mayOpen: readonly (string | false)[];
 }
 
-const ofRoute = (kind: string, { now, after }: Versions): Exposure => {
+/** Lists the keys of a map in which the versions differ; none if the object is created or deleted. */
+const differingIn = ({ now, after }: Versions, ...path: readonly string[]): readonly string[] =>
+  Object.keys({ ...Object(at(now, ...path)), ...Object(at(after, ...path)) }).filter(
+    (key) => now && after && !isDeepStrictEqual(at(now, ...path, key), at(after, ...path, key)),
+  );
+
+const ofRoute = (kind: string, versions: Versions): Exposure => {
+  const { now, after } = versions;
   const endpointsOf = kind === 'Ingress' ? ingressEndpoints : httpRouteEndpoints;
   const [present, restored] = [endpointsOf(now), endpointsOf(after)];
   const twinIn = (all: readonly Endpoint[], { host, match }: Endpoint) =>
     all.find((each) => each.host === host && each.match === match);
-  const published = restored.filter((each) => !twinIn(present, each));
+  const published = restored.filter((each) => {
+    const twin = twinIn(present, each);
+    return !twin || (twin.backends.length === 0 && each.backends.length > 0);
+  });
   // A removed path may have denied or redirected requests that a wider one now serves.
   const removed = present.filter((each) => !twinIn(restored, each));
-  const unfiltered = present.filter(
-    (each) => missingIn(twinIn(restored, each)?.filters ?? each.filters, each.filters).length > 0,
-  );
-  const withoutTls = missingIn(tlsHostsOf(after), tlsHostsOf(now));
-  const differs = (field: string): boolean =>
-    now !== null && !isDeepStrictEqual(at(now, 'spec', field), at(after, 'spec', field));
-  // The present backend may be a proxy that checks logins, or a maintenance page.
-  const bypassed = missingIn(servicesOf(after), [...new Set(servicesOf(now))]);
+  const lost = <Part extends 'filters' | 'backends'>(part: Part, each: Endpoint) =>
+    missingIn<Endpoint[Part][number]>((twinIn(restored, each) ?? each)[part], each[part]);
+  const unfiltered = present.filter((each) => lost('filters', each).length > 0);
+  // The present backend of a path may be a proxy that checks logins, or a maintenance page.
+  const bypassed = present.flatMap((each) => lost('backends', each));
+  const reached = present
+    .filter((each) => lost('backends', each).length > 0)
+    .flatMap((each) => twinIn(restored, each)?.backends ?? []);
+  const withoutTls = after ? missingIn(tlsHostsOf(after), tlsHostsOf(now)) : [];
   return {
     opens: [
       published.length > 0 && `publish a host or path again (${hostsOf(published)})`,
@@ -107,40 +131,32 @@ const ofRoute = (kind: string, { now, after }: Versions): Exposure => {
     ],
     mayOpen: [
       removed.length > 0 && `lose a path (${hostsOf(removed)})`,
-      (differs('ingressClassName') || differs('parentRefs')) && 'move to another gateway',
+      differingIn(versions, 'spec').some((each) => /^(ingressClassName|parentRefs)$/.test(each)) &&
+        'move to another gateway',
       bypassed.length > 0 &&
-        `send requests to Service ${nameList([...new Set(servicesOf(after))]) || '(none)'} again, and bypass ${nameList(bypassed)}`,
+        `send requests to Service ${listed(reached) || '(none)'} again, and bypass ${listed(bypassed)}`,
     ],
   };
 };
 
-const ofService = ({ fields }: ObjectEdit, { now, after }: Versions): Exposure => {
+const ofService = (versions: Versions): Exposure => {
+  const { now, after } = versions;
+  if (isInternalService(after)) return { opens: [], mayOpen: [] };
+  if (isInternalService(now))
+    return { opens: ['be reachable from outside the cluster again'], mayOpen: [] };
   // Going back from a wrong selector or port lets nobody else in, unless there are more ports afterwards.
   const addsPort = listAt(after, 'spec', 'ports').length > listAt(now, 'spec', 'ports').length;
-  const harmless = addsPort ? ['selector'] : ['selector', 'ports'];
-  const changed = new Set(
-    fields.flatMap(({ path: [part, field = ''] }) =>
-      part === 'spec' && !harmless.includes(field) ? `spec.${field}` : [],
-    ),
-  );
-  const isExternal = !isInternalService(after);
-  const isPublished = isExternal && isInternalService(now);
-  return {
-    opens: [isPublished && 'be reachable from outside the cluster again'],
-    mayOpen: [
-      isExternal &&
-        !isPublished &&
-        changed.size > 0 &&
-        `get its previous ${nameList([...changed])}`,
-    ],
-  };
+  const changed = differingIn(versions, 'spec')
+    .filter((field) => field !== 'selector' && (addsPort || field !== 'ports'))
+    .map((field) => `spec.${field}`);
+  return { opens: [], mayOpen: [changed.length > 0 && `get its previous ${nameList(changed)}`] };
 };
 
 /** Proxies and load balancers take logins, allowlists, rate limits and middleware from annotations and labels. */
-const restoredMarks = ({ fields }: ObjectEdit): string | false => {
-  const keys = fields.flatMap((each) =>
-    each.path[0] === 'metadata' && !isLastApplied(each) ? each.path.slice(-1) : [],
-  );
+const restoredMarks = (versions: Versions): string | false => {
+  const keys = ['labels', 'annotations']
+    .flatMap((part) => differingIn(versions, 'metadata', part))
+    .filter((key) => !isNoise(key));
   return keys.length > 0 && `get the previous state of ${nameList(keys)}`;
 };
 
@@ -149,17 +165,12 @@ const versionsOf = (edit: ObjectEdit, now: unknown): Versions => ({
   after: edit.manifest ?? withValues(now, edit.fields, 'healthy'),
 });
 
-/**
- * Warns that a restored route or Service publishes something again, or may loosen access. A request says this first.
- * @param live `null` if the object was deleted
- */
-export const exposureWarnings = (edit: ObjectEdit, live: unknown): Clauses => {
-  const { kind, name } = edit.object;
+/** Warns that a restored route or Service publishes something again, or may loosen access. This is said first. */
+export const accessWarnings = (kind: string, name: string, versions: Versions): Clauses => {
   if (kind !== 'Service' && !isRoute(kind)) return [];
-  const versions = versionsOf(edit, live);
-  const exposure = isRoute(kind) ? ofRoute(kind, versions) : ofService(edit, versions);
+  const exposure = isRoute(kind) ? ofRoute(kind, versions) : ofService(versions);
   const opens = exposure.opens.filter(Boolean).join(' and ');
-  const mayOpen = [...exposure.mayOpen, restoredMarks(edit)].filter(Boolean).join(' and ');
+  const mayOpen = [...exposure.mayOpen, restoredMarks(versions)].filter(Boolean).join(' and ');
   return [
     because('OpensAccess', opens && `the undo opens access: ${kind} ${name} would ${opens}`),
     because(
@@ -168,6 +179,10 @@ export const exposureWarnings = (edit: ObjectEdit, live: unknown): Clauses => {
     ),
   ];
 };
+
+/** @param live `null` if the object was deleted */
+export const exposureWarnings = (edit: ObjectEdit, live: unknown): Clauses =>
+  accessWarnings(edit.object.kind, edit.object.name, versionsOf(edit, live));
 
 /** Warns of the routes that the approver's `helm` takes back, and that cannot be compared with a healthy version. */
 export const unknownExposure = ({ revert, deploy }: ActionFacts): Clause | null => {
@@ -180,7 +195,7 @@ export const unknownExposure = ({ revert, deploy }: ActionFacts): Clause | null 
   return because(
     'OpensAccess',
     names.length > 0 &&
-      `the undo may loosen access: ${nameList([...new Set(names)])} would go back too, so check it in the preview`,
+      `the undo may loosen access: ${listed(names)} would go back too, so check it in the preview`,
   );
 };
 

@@ -33,6 +33,15 @@ const ingress = ({ paths = ['/'], port = 80, name = 'web', annotations = {}, ...
 const httpRoute = (rule: object = {}, spec: object = {}) => ({
   spec: { rules: [{ backendRefs: [{ name: 'web', port: 80 }], ...rule }], ...spec },
 });
+/** Both Services get requests, whichever of them serves `/admin`. */
+const adminBy = (name: string) => ({
+  spec: {
+    rules: Object.entries({ '/': 'web', '/oauth': 'login', '/admin': name }).map(
+      ([value, name]) => ({ matches: [{ path: { value } }], backendRefs: [{ name }] }),
+    ),
+  },
+});
+const to = (...backendRefs: readonly object[]) => httpRoute({ backendRefs });
 const header = (value: string) => [{ name: 'X-Team', value }];
 const filters = [{ requestHeaderModifier: { set: header(TOKEN) } }];
 const tls = { tls: [{ hosts: ['shop.test'] }] } as object;
@@ -48,6 +57,10 @@ it.each<[string, string, object, object | null, string | undefined]>([
   ['an added path', 'Ingress', ingress(), ingress({ paths: ['/', '/admin'] }), 'may'],
   ['an annotation', 'Ingress', ingress(), ingress({ annotations: { allow: TOKEN } }), 'may'],
   ['a backend', 'Ingress', ingress(), ingress({ name: 'login' }), 'may'],
+  ['a login before one path', 'HTTPRoute', adminBy('web'), adminBy('login'), 'may'],
+  ['a login elsewhere', 'HTTPRoute', httpRoute(), to({ name: 'web', namespace: 'sso' }), 'may'],
+  ['a removed backend', 'HTTPRoute', httpRoute(), to(), 'opens'],
+  ['a weight of zero', 'HTTPRoute', httpRoute(), to({ name: 'web', weight: 0 }), 'opens'],
   ['a timeout', 'HTTPRoute', httpRoute(), httpRoute({ timeouts: { request: '1s' } }), undefined],
   ['an added filter', 'HTTPRoute', httpRoute(), httpRoute({ filters }), 'opens'],
   ['a narrower host', 'HTTPRoute', httpRoute(), httpRoute({}, { hostnames: ['a.test'] }), 'opens'],
