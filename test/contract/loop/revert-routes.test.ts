@@ -105,6 +105,16 @@ it("leaves a route that it may not read to Helm's own rollback", async () => {
   });
 });
 
+it('leaves nothing to a release of the same name in this namespace', async () => {
+  const stage = await released((each) => {
+    each.isDenied = ({ resource }) => resource === 'ingresses';
+  });
+  helm(stage, 'Ingress', ingressTo('typo'), { 'meta.helm.sh/release-namespace': 'platform' });
+  await stage.asked();
+  expect(stage.records.filter(({ spec }) => spec.revert?.helm)).toEqual([]);
+  expect(stage.incident.manualStep.command).toContain('-n platform');
+});
+
 it('creates a deleted route again with the rest of a deploy, and says first that the undo opens access', async () => {
   const stage = await released();
   upgrade(stage, chart(BAD));

@@ -18,7 +18,12 @@ export const throughHelm = (
   unrestorable: readonly ObjectName[],
 ): RevertProposal | undefined => {
   const { origin, fromMs = 0, toMs = 0 } = proposal.deploy ?? {};
-  if (origin?.kind !== 'Helm') return undefined;
+  // The plugin looks for the release in this namespace, where another one may have the same name.
+  if (
+    origin?.kind !== 'Helm' ||
+    changes.some(({ object }) => object.namespace !== origin.namespace)
+  )
+    return undefined;
   const revisions = helmRevisionsIn(changes.filter(({ object }) => object.name === origin.name));
   const others = unrestorable.filter(({ kind }) => kind !== 'Helm');
   return {
