@@ -132,9 +132,9 @@ export class SecretReader {
       if (query && Buffer.byteLength(query) <= MAX_QUERY_BYTES)
         return await queryAt(this.#api, query, atMs);
     } catch (error) {
-      // The other sources report a Prometheus that fails.
-      if (error instanceof ApiFailure) return [];
-      throw error;
+      if (!(error instanceof ApiFailure)) throw error;
+      // The other sources report a Prometheus that fails. But the series of one namespace must not hide the others'.
+      if (!error.isTooLarge) return [];
     }
     const rows: Row[] = [];
     for (const half of halvesOf(namespaces)) rows.push(...(await this.#rowsOf(half, atMs)));

@@ -2,6 +2,7 @@
 /** Helm's revisions and changed Secrets, from the series of kube-state-metrics to the change log and its deploys. */
 import { describe, expect, it } from 'vitest';
 import { deploysIn } from '../../../src/base/domain/diagnosis/deploy.ts';
+import { ApiFailure } from '../../../src/ingestion/prometheus/http-api.ts';
 import { PrometheusPoller } from '../../../src/ingestion/prometheus/poller.ts';
 import { MAX_QUERY_BYTES } from '../../../src/ingestion/prometheus/promql.ts';
 import { watchedState } from '../../../src/offline/backtest/watched-state.ts';
@@ -178,6 +179,20 @@ describe('the series', () => {
     writeSecret(server, LOGIN, { password: 'b' });
     await run(30);
     expect(seen()).toEqual([]);
+  });
+
+  it('of a namespace are read although those of another are too large', async () => {
+    const { server, metrics, sinceMs } = await installed();
+    storeRevision(server, RELEASE);
+    metrics.scrape(sinceMs);
+    const json: typeof metrics.prometheus.json = async (path, form) => {
+      if (JSON.stringify(form).includes('noisy')) throw new ApiFailure('too large', true);
+      return metrics.prometheus.json(path, form);
+    };
+    const poller = new PrometheusPoller({ json }, metrics, async () => 0);
+    expect(await poller.pollSecrets(['noisy', namespace], sinceMs)).toContainEqual(
+      expect.objectContaining({ kind: 'Release' }),
+    );
   });
 
   it('of many namespaces are read with queries that every store takes', async () => {
