@@ -112,6 +112,7 @@ it.each([
   const [{ body }] = stage.messages as Json;
   expect(body.questions).toMatchObject([{ approve: [command] }]);
   expect(body.text).not.toContain('helm rollback');
+  expect(stage.incident.diagnosis.nextStep.command).toBe(command);
 
   void approveWithPlugin(stage, request, rollBack);
   await stage.run(600, () => stage.incident.state === 'Resolved');
@@ -146,6 +147,19 @@ it('continues with a new operator, which has not seen the rollback', async () =>
   });
   await stage.run(600, () => stage.action.finishedAt);
   expect(endings(stage).actions).toEqual(['Succeeded Effective']);
+});
+
+it('keeps its request after a restart, which forgets that the Secret has changed', async () => {
+  const { stage, upgrade, rollBack } = await released();
+  await upgrade(BAD);
+  stage.kill();
+  await stage.run(120);
+  void approveWithPlugin(stage, stage.records[0], rollBack);
+  await stage.run(600, () => stage.action.finishedAt);
+  expect([endings(stage).actions, stage.changed]).toEqual([
+    ['Succeeded Effective'],
+    ['deployments'],
+  ]);
 });
 
 it('asks nothing after a good key', async () => {

@@ -10,8 +10,14 @@ import type { Incident } from '../../../api/incident.ts';
 import type { RestartVerdict } from '../../../base/domain/diagnosis/cause.ts';
 import type { CluesOf } from '../../../base/domain/diagnosis/clue.ts';
 import { isSameStatus } from '../../../kubernetes/client/write-status.ts';
+import {
+  isPendingRequest,
+  pluginCommand,
+  requestOf,
+} from '../../../kubernetes/objects/approval-request.ts';
 import { withEscalation } from '../../incidents/escalation.ts';
 import { actionNames, type IncidentReport } from '../../incidents/status.ts';
+import { adviceFields } from '../../incidents/text/advice.ts';
 import type { IncidentWriter } from '../../incidents/writer.ts';
 import { investigationStatus } from '../detect/investigate/status.ts';
 import type { AssessmentInput } from '../diagnose/assessment/assessment.ts';
@@ -78,6 +84,22 @@ const withRestartVerdict = (
   // After an action, the new pods of its trial make the verdict `Wait`. Keep the verdict that has led to the action.
   if (stage === 'settled' && verdict === 'Wait') return assessment;
   return { ...assessment, reportedCause: { ...reportedCause, restart: { verdict, check } } };
+};
+
+/** While a request waits for the plugin, that is the way back: `helm rollback` by hand has no preview and no refusals. */
+const withHelmRequest = (
+  report: IncidentReport,
+  actions: readonly HealingAction[],
+): IncidentReport => {
+  const { diagnosis } = report;
+  const waiting = actions.find((each) => each.spec.revert?.helm && isPendingRequest(each));
+  if (!waiting || !diagnosis?.nextStep?.command?.startsWith('helm rollback')) return report;
+  const advice = adviceFields({
+    subject: diagnosis.nextStep.subject,
+    text: 'check the preview of the Helm rollback, and approve it if the evidence fits',
+    command: pluginCommand(requestOf('healingaction', waiting)),
+  });
+  return { ...report, diagnosis: { ...diagnosis, ...advice } };
 };
 
 export class IncidentReporter {
@@ -153,8 +175,9 @@ export class IncidentReporter {
     const { state, clock } = this.#ports;
     const { incident, incidentCase } = input.update;
     const { reached } = assessment.shortages;
+    const advised = withDependents(withWholeAdvice(report), assessment.weighing?.dependents);
     return {
-      ...withDependents(withWholeAdvice(report), assessment.weighing?.dependents),
+      ...withHelmRequest(advised, input.actions),
       ...actionNames(actionsFor(state, incident)),
       harm: harmStatus(state, input.update, clock.wallMs()),
       ...alertsStatus(incident, input.update.alerts),

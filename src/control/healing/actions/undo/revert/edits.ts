@@ -7,6 +7,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { IncidentProblem } from '../../../../../api/incident-problems.ts';
 import type { ChangedObject, RevertProposal } from '../../../../../base/domain/actions/revert.ts';
+import type { ObservedChange } from '../../../../../base/domain/diagnosis/change.ts';
 import { isDeployTool } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { isRecord, parseJson } from '../../../../../base/domain/runtime/json.ts';
 import {
@@ -42,6 +43,10 @@ export interface ObjectEdit
 /** A revert with its values. It is stored before its HealingAction is created. */
 export interface Reversal extends Omit<RevertProposal, 'objects'> {
   readonly edits: readonly ObjectEdit[];
+  /** What Helm takes back for each workload. It is stored, because the next operator has not seen a Secret change. */
+  readonly helmChanges?: readonly (Pick<ObservedChange, 'kind' | 'object' | 'atMs'> & {
+    readonly readers: readonly string[];
+  })[];
 }
 
 export interface RevertFacts extends Reversal {

@@ -176,15 +176,17 @@ export const hasStartedSince = ({ containers }: PodFacts, ms: number): boolean =
   containers.some(({ startedAtMs }) => (startedAtMs ?? Infinity) > ms - ROUNDING_MS);
 
 /** The changes to this workload that Helm takes back, some of which have no edit. None if Homeostat writes. */
-const undoneByHelm = ({ revert, deploy: seen }: RevertInput) => {
-  const { helm, deploy } = revert ?? {};
+export const undoneByHelm = ({ revert, deploy: seen, workload }: RevertInput) => {
+  const { helm, deploy, helmChanges = [] } = revert ?? {};
   if (helm === undefined || deploy === undefined) return [];
-  return (
-    (seen?.changes ?? [])
+  const own = keyOf(workload.ref);
+  return [
+    ...helmChanges.filter(({ readers }) => readers.includes(own)),
+    ...(seen?.changes ?? [])
       .filter((each) => isDuring(each, deploy) && [deploy.manager, ''].includes(each.manager))
       // A changed Secret is seen late, so all are dated by their deploy.
-      .map(({ kind, object }) => ({ kind, object, atMs: deploy.fromMs, readers: undefined }))
-  );
+      .map(({ kind, object }) => ({ kind, object, atMs: deploy.fromMs, readers: [own] })),
+  ];
 };
 
 /** Lists the ConfigMaps and Secrets that go back. */

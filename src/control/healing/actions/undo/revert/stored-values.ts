@@ -15,7 +15,7 @@ import type { Action, ActionFacts } from '../../../execute/action.ts';
 import type { DriverPorts } from '../../../execute/protocol/driver.ts';
 import { iso, statusPatch } from '../../../execute/protocol/state.ts';
 import type { HealingPorts } from '../../../ports.ts';
-import { editsOf, type RevertInput } from './pods.ts';
+import { editsOf, type RevertInput, undoneByHelm, workloadsOf } from './pods.ts';
 import { MAX_JSON_BYTES, packed, type Slot, spaceForRequest } from './secret-shares.ts';
 import { DEPLOYS, KEPT_MS, type StoreOptions, ValueStore } from './value-store.ts';
 import { stepOfOwner } from './way-back.ts';
@@ -55,7 +55,13 @@ const put = async (
   const { live: _, digest: __, problems: ___, key: digestKey, ...reversal } = facts.revert;
   const { namespace } = facts.workload.ref;
   const { name } = facts.record;
-  const entry = { ...reversal, edits: editsOf(facts), storedMs: facts.nowMs };
+  const helmChanges = reversal.helm && workloadsOf(facts).flatMap(undoneByHelm);
+  const entry = {
+    ...reversal,
+    ...(helmChanges && { helmChanges }),
+    edits: editsOf(facts),
+    storedMs: facts.nowMs,
+  };
   const bytes = packed(entry)?.length;
   if (bytes === undefined)
     return refused(facts, `the previous and present values exceed ${MAX_JSON_BYTES / 2 ** 20} MiB`);
