@@ -24,7 +24,10 @@ export const approve: Subcommand = {
     ['--request <id>', 'decide this request only, and fail if another one is pending'],
     ['--reason <text>', 'reason to record with the decision'],
     ['--yes', 'for a Helm rollback: do not ask after the preview'],
-    ['--hooks <run|skip>', 'for a Helm rollback: run or skip its hooks without asking'],
+    [
+      '--hooks <run|skip>',
+      'for a Helm rollback: run its hooks and Jobs, or skip its hooks, without asking',
+    ],
     [
       '--force-conflicts',
       'for a Helm rollback: overwrite fields that others have set, without asking',

@@ -20,16 +20,9 @@ import { KINDS } from '../kinds.ts';
 import type { Answer, Asked } from '../subcommand.ts';
 import { temporaryAccount, tokenOf } from './account.ts';
 import { type Bounds, BUILT_IN_EDIT, refusalsOf, rulesFor, whyOutOfBounds } from './bounds.ts';
-import {
-  conflictsIn,
-  expectConsent,
-  hooksIn,
-  previewLines,
-  untouchedIn,
-  withoutSecrets,
-} from './consent.ts';
+import { expectConsent, hooksIn, previewLines, untouchedIn, withoutSecrets } from './consent.ts';
 import { Helm } from './helm.ts';
-import { previewOf } from './preview.ts';
+import { objectText, previewOf } from './preview.ts';
 import { startRelay } from './relay.ts';
 import { revisionsFor } from './revisions.ts';
 
@@ -79,6 +72,12 @@ const agree = async (run: Run, wanted: HelmRollback) => {
       EXIT.finding,
       `the rollback is refused: ${refusals.join('; ')}. Deploy corrected values instead`,
     );
+  const stray = preview.find(({ live, after, current }) => live && after && !current);
+  if (stray && (await helm.isVersion3()))
+    throw new Failure(
+      EXIT.finding,
+      `nothing was approved: ${objectText(stray)} exists although revision ${revisions.from} lacks it, at which Helm 3 stops halfway. Run this again with Helm 4`,
+    );
   await expectConsent(asked, preview, summary);
   return { history, revisions, stored, preview };
 };
@@ -105,7 +104,9 @@ const confine = async (
     ...(await startRelay({ endpoint, token, namespace, untouched: untouchedIn(preview) }, cleanup)),
     ...(hooksIn(preview).length === 0 ? ['--no-hooks'] : []),
     // From the client side, Helm overwrites without this flag, and refuses it.
-    ...(stored.isServerSide && conflictsIn(preview).length > 0 ? ['--force-conflicts'] : []),
+    ...(stored.isServerSide && preview.some(({ conflicts }) => conflicts?.length)
+      ? ['--force-conflicts']
+      : []),
   ];
 };
 

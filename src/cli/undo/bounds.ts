@@ -32,7 +32,7 @@ export const BUILT_IN_EDIT: readonly RbacRule[] = Object.entries({
 /** Whether a resource decides who may do what, or reach whom. An undo never writes one. */
 export const controlsAccess = ({ group, resource }: Resource): boolean =>
   ['rbac.authorization.k8s.io', 'homeostat.dev'].includes(group) ||
-  resource.endsWith('networkpolicies');
+  /^role(binding)?s$|(network|authorization)policies$/.test(resource);
 
 const allows = (rules: readonly Partial<RbacRule>[], { group, resource }: Resource): boolean => {
   const has = (list: readonly string[] = [], item = '') =>
@@ -61,6 +61,11 @@ const mayHoldData = ({ type: { group, resource } }: ReleaseObject): boolean =>
   ['persistentvolumeclaims', 'statefulsets'].includes(resource) ||
   !BUILT_IN_EDIT.some(({ apiGroups }) => apiGroups.includes(group));
 
+/** Only a StatefulSet has this policy. */
+const losesClaims = ({ live, after }: Previewed): boolean =>
+  at(after, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenScaled') === 'Delete' &&
+  Number(at(after, 'spec', 'replicas')) < Number(at(live, 'spec', 'replicas'));
+
 const protectionOf = (live: unknown): string | null => {
   const annotationsOf = (each: unknown) => textsAt(each, 'metadata', 'annotations');
   if (
@@ -77,6 +82,7 @@ const objectionTo = (object: Previewed, bounds: Bounds): string | null => {
   // Helm deletes an object that has the name of a hook, before it creates the hook.
   if (['delete', 'hook'].includes(object.effect) && mayHoldData(object))
     return 'deleting it may delete data';
+  if (losesClaims(object)) return 'with fewer replicas it deletes their volume claims';
   const mark = protectionOf(object.live);
   return mark && `it has ${mark}`;
 };
@@ -88,7 +94,8 @@ export const refusalsOf = (preview: readonly Previewed[], bounds: Bounds): reado
   preview.flatMap((object) => {
     if (object.effect === 'none') return [];
     const why = objectionTo(object, bounds);
-    return why ? `it would ${VERBS[object.effect]} ${objectText(object)}, and ${why}` : [];
+    const hint = object.effect === 'hook' ? ' (--hooks skip leaves the hooks out)' : '';
+    return why ? `it would ${VERBS[object.effect]} ${objectText(object)}, and ${why}${hint}` : [];
   });
 
 const VERBS_BY_EFFECT = {

@@ -28,7 +28,7 @@ const OVERRIDES = /^HELM_(KUBE|DRIVER|NAMESPACE)/;
 
 export class Helm {
   readonly release: string;
-  readonly namespace: string;
+  readonly #target: readonly string[];
   readonly #environment: NodeJS.ProcessEnv;
   readonly #userFlags: readonly string[];
 
@@ -39,7 +39,7 @@ export class Helm {
   ) {
     const { environment, kubeconfig, context } = local;
     this.release = release;
-    this.namespace = namespace;
+    this.#target = [`--namespace=${namespace}`, '--', release];
     this.#environment = Object.fromEntries(
       Object.entries(environment).filter(([name]) => !OVERRIDES.test(name)),
     );
@@ -47,6 +47,10 @@ export class Helm {
       ...(kubeconfig ? [`--kubeconfig=${kubeconfig}`] : []),
       ...(context ? [`--kube-context=${context}`] : []),
     ];
+  }
+
+  async isVersion3(): Promise<boolean> {
+    return (await this.#run(['version', '--short'])).stdout.startsWith('v3.');
   }
 
   /** Oldest first. */
@@ -80,23 +84,25 @@ export class Helm {
     flags: readonly string[],
     signal: AbortSignal,
   ): Promise<string | null> {
-    const command = ['rollback', '--history-max=0', ...flags];
-    const { code, stderr } = await this.#run(command, [`${revision}`], { signal, detached: true });
+    const command = ['rollback', '--history-max=0', ...flags, ...this.#target, `${revision}`];
+    const { code, stderr } = await this.#run(command, { signal, detached: true });
     return code === 0 ? null : stderr || 'it was stopped';
   }
 
   async #read(...command: readonly string[]): Promise<string> {
-    const { code, stdout, stderr } = await this.#run([...command, ...this.#userFlags]);
+    const { code, stdout, stderr } = await this.#run([
+      ...command,
+      ...this.#userFlags,
+      ...this.#target,
+    ]);
     if (code === 0) return stdout;
     throw new Failure(EXIT.finding, `helm cannot read release ${this.release}: ${stderr}`);
   }
 
   async #run(
-    command: readonly string[],
-    more: readonly string[] = [],
+    args: readonly string[],
     { signal, detached = false }: { signal?: AbortSignal; detached?: boolean } = {},
   ) {
-    const args = [...command, `--namespace=${this.namespace}`, '--', this.release, ...more];
     const env = this.#environment;
     const child = spawn('helm', args, { env, detached, stdio: ['inherit', 'pipe', 'pipe'] });
     signal?.addEventListener('abort', () => child.kill());

@@ -25,9 +25,13 @@ export interface Previewed extends ReleaseObject {
   readonly effect: 'none' | 'create' | 'change' | 'delete' | 'hook';
   /** Helm gets no permission for it, so only its manifests were compared. */
   readonly isOutOfBounds: boolean;
+  /** The object as it is now, and as the dry run has left it. */
   readonly live?: unknown;
+  readonly after?: unknown;
+  /** Its manifest in the revision that is undone. */
+  readonly current?: object | undefined;
   readonly differences?: readonly Part[];
-  /** The other field managers whose values would be overwritten. */
+  /** The field managers whose values would be overwritten. */
   readonly conflicts?: readonly string[];
 }
 
@@ -61,7 +65,8 @@ const failed = (why: string): Failure =>
   new Failure(EXIT.finding, `nothing was approved, because the preview has failed: ${why}`);
 
 const manifestsIn = (text: string): readonly unknown[] => {
-  const { objects, faults } = parseManifest('', text);
+  // Many charts repeat a label, and Helm takes the last.
+  const { objects, faults } = parseManifest('', text, { uniqueKeys: false });
   // The message of a fault may quote a Secret.
   if (faults[0]) throw failed(`line ${faults[0].line} of a stored manifest is not valid YAML`);
   return objects.map(({ raw }) => raw);
@@ -117,9 +122,7 @@ const applied = async (context: Context, object: ReleaseObject) => {
   } catch (error) {
     if (!(error instanceof ApiError) || error.code !== 409) throw error;
     const managers = error.causes.map(({ message }) => /"(.*?)"/.exec(message)?.[1] ?? 'unknown');
-    // A release that Helm has patched from the client conflicts with its own earlier writes.
-    const conflicts = [...new Set(managers)].filter((each) => each !== 'helm');
-    return { after: await dryRun(context, object, true), conflicts };
+    return { after: await dryRun(context, object, true), conflicts: [...new Set(managers)] };
   }
 };
 
@@ -135,12 +138,13 @@ const restored = async (
   }
   const live = await context.cluster.get(object.type, object);
   const { after, conflicts } = await applied(context, object);
-  if (live === null) return { ...object, isOutOfBounds: false, effect: 'create' };
+  const known = { ...object, isOutOfBounds: false, live, after, current: current?.manifest };
+  if (live === null) return { ...known, effect: 'create' };
   // A dry run removes only fields that were applied on the server side.
   const removed = context.isServerSide ? [] : edited.filter((each) => each.healthy === undefined);
   const differences = [...differencesOf(live, after), ...removed];
   const effect = differences.length > 0 ? 'change' : 'none';
-  return { ...object, isOutOfBounds: false, effect, live, differences, conflicts };
+  return { ...known, effect, differences, conflicts };
 };
 
 /** Previews an object that only the current revision has. */

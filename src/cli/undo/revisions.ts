@@ -15,7 +15,9 @@ export const revisionsFor = (
   if (newest === undefined) return { refusal: `release ${release} has no revision` };
   const name = `revision ${newest.number} of release ${release}`;
   if (newest.status !== 'deployed' && newest.status !== 'failed')
-    return { refusal: `${name} is ${newest.status}: try again when that has ended` };
+    return {
+      refusal: `${name} is ${newest.status}: try again when that has ended. If its helm was killed, it never ends, and only \`helm rollback\` by hand with the last good revision frees the release`,
+    };
 
   // A revision begins before it changes its first object.
   const activeAt = (time: string): number =>

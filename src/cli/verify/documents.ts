@@ -91,7 +91,7 @@ const isObject = ({ raw }: Written): boolean =>
 const CR_DOCUMENTS =
   'has lines that end with CR alone, so kubectl ignores all documents from here on: save the file with LF or CRLF line ends';
 
-export const parseManifest = (file: string, saved: string) => {
+export const parseManifest = (file: string, saved: string, { uniqueKeys = true } = {}) => {
   const text = withLineFeeds(saved);
   const lines = new LineCounter();
   const objects: Written[] = [];
@@ -102,7 +102,7 @@ export const parseManifest = (file: string, saved: string) => {
     object: '',
     message,
   });
-  const documents = parseAllDocuments(text, { ...AS_KUBECTL, lineCounter: lines });
+  const documents = parseAllDocuments(text, { ...AS_KUBECTL, uniqueKeys, lineCounter: lines });
   for (const [index, document] of documents.entries()) {
     const [start] = document.range;
     if (index > 0 && saved[start - 1] === '\r') faults.push(faultAt(start, CR_DOCUMENTS));

@@ -30,6 +30,8 @@ const CHART = `
 ---
 {apiVersion: v1, kind: ConfigMap, metadata: {name: hook, annotations: {helm.sh/hook: pre-rollback}}}
 {{- end }}
+---
+{{ .Values.more }}
 `;
 const OURS = '/apis/homeostat.dev/v1alpha1/namespaces';
 
@@ -68,13 +70,13 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.stop());
 
-/** Installs a release, upgrades it, and requests its rollback. */
+/** Installs a release, upgrades it, and requests its rollback. `more` and `programs` have an item for each revision. */
 const requested = async (
   namespace: string,
-  { program = 'helm', both = '', bad = '' }: Json = {},
+  { program = 'helm', both = '', bad = '', more = [], programs = [program, program] }: Json = {},
 ) => {
   const core = `/api/v1/namespaces/${namespace}`;
-  const upgrade = (values: string) =>
+  const upgrade = (index: number, values: string) =>
     mustHelm(
       [
         'upgrade',
@@ -84,12 +86,13 @@ const requested = async (
         `-n=${namespace}`,
         '--create-namespace',
         `--set=verb=get,${both}${values}`,
+        `--set-literal=more=${more[index] ?? ''}`,
       ],
       cluster.kubeconfigPath,
-      program,
+      programs[index],
     );
-  await upgrade('key=hunter2-good');
-  await upgrade(`key=hunter2-bad${bad}`);
+  await upgrade(0, 'key=hunter2-good');
+  await upgrade(1, `key=hunter2-bad${bad}`);
   const helm = { release: 'shop', healthyRevision: 1, badRevision: 2, unrestorable: [] };
   await cluster.request('POST', `${OURS}/${namespace}/healingactions`, {
     apiVersion: 'homeostat.dev/v1alpha1',
@@ -265,3 +268,56 @@ it('runs as a given ServiceAccount, which cannot take it out of the namespace', 
   expect(await state()).toMatchObject({ key: 'hunter2-good' });
   expect((await get('/api/v1/namespaces/default/configmaps/planted')).code).toBe(404);
 }, 120_000);
+
+const job = (image: string) =>
+  `{apiVersion: batch/v1, kind: Job, metadata: {name: init}, spec: {template: {spec: {restartPolicy: Never, containers: [{name: a, image: ${image}}]}}}}`;
+
+// helm/helm#13462
+it.each([
+  ['helm', 0, RESTORED],
+  ['helm3', 1, UNTOUCHED],
+])(
+  'does not let %s stop halfway at a kept object',
+  async (program, code, after) => {
+    const kept =
+      '{apiVersion: v1, kind: Secret, metadata: {name: kept, annotations: {helm.sh/resource-policy: keep}}}';
+    const { run, state } = await requested(`kept-${program}`, { program, more: [kept] });
+    expect(await run(['--yes'])).toMatchObject({ code });
+    expect(await state()).toMatchObject(after);
+  },
+  120_000,
+);
+
+// apache/pulsar-helm-chart#241
+it('runs a Job of the old revision again only with consent, and refuses an immutable field', async () => {
+  const { run, state } = await requested('job', { more: [job('old')] });
+  expect((await run(['--yes'])).printed).toContain('--hooks run');
+  await kubectl('create job init --image=other -n job');
+  expect((await run(['--yes', '--hooks=run'])).printed).toContain('immutable');
+  expect(await state()).toEqual(UNTOUCHED);
+}, 120_000);
+
+it('rolls back an upgrade by Helm 3 with Helm 4, in a chart that repeats a key', async () => {
+  const twice = '{apiVersion: v1, kind: Secret, metadata: {name: twice, labels: {a: b, a: b}}}';
+  const { run, state } = await requested('mixed', {
+    programs: ['helm', 'helm3'],
+    more: [twice, twice],
+  });
+  const { code, printed } = await run(['--yes']);
+  expect(code, printed).toBe(0);
+  expect(await state()).toMatchObject(RESTORED);
+}, 120_000);
+
+// NatLabRockies/openstudio-server-helm#110
+it.each(['helm', 'helm3'])(
+  'asks before %s takes the replicas from an autoscaler',
+  async (program) => {
+    const web =
+      '{apiVersion: apps/v1, kind: Deployment, metadata: {name: web}, spec: {replicas: 1, selector: {matchLabels: {a: b}}, template: {metadata: {labels: {a: b}}, spec: {containers: [{name: a, image: a}]}}}}';
+    const { run, state } = await requested(`scaled-${program}`, { program, more: [web, web] });
+    await kubectl(`scale deployment web --replicas=3 -n scaled-${program}`);
+    expect((await run(['--yes'])).printed).toMatch(/spec.replicas: "3" -> "1".*--force-conflicts/s);
+    expect(await state()).toEqual(UNTOUCHED);
+  },
+  120_000,
+);

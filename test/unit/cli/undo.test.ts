@@ -10,7 +10,7 @@ import { revisionsFor } from '../../../src/cli/undo/revisions.ts';
 /** @param resource such as `statefulsets.apps` */
 const object = (effect: Previewed['effect'], resource: string, more = {}): Previewed => {
   const [plural = '', ...group] = resource.split('.');
-  const kind = plural === 'secrets' ? 'Secret' : plural;
+  const kind = { secrets: 'Secret', ingresses: 'Ingress', services: 'Service' }[plural] ?? plural;
   const namespaced = !/^(cluster|namespaces|customresource)/.test(plural);
   const type = { group: group.join('.'), version: 'v1', resource: plural, kind, namespaced };
   const place = { namespace: namespaced ? 'shop' : '', name: 'web' };
@@ -75,6 +75,13 @@ describe('the bounds', () => {
     object('delete', 'persistentvolumeclaims'),
     object('hook', 'persistentvolumeclaims'),
     object('delete', 'statefulsets.apps'),
+    object('change', 'statefulsets.apps', {
+      live: { spec: { replicas: 5 } },
+      after: {
+        spec: { replicas: 3, persistentVolumeClaimRetentionPolicy: { whenScaled: 'Delete' } },
+      },
+    }),
+    object('change', 'rolebindings.authorization.openshift.io'),
     object('delete', ROLLOUTS),
     object('change', 'secrets', {
       live: { metadata: { labels: { 'homeostat.dev/protected': 'true' } } },
@@ -144,6 +151,29 @@ describe('the preview', () => {
       expect(text).toContain(part);
     expect(text).not.toMatch(/hunter2|aHVudGVy/);
     expect(withoutSecrets(`hunter2-good ${btoa('hunter2-bad')}`, preview)).toBe('* *');
+  });
+
+  it('masks a value whose line breaks an error has escaped', () => {
+    const manifest = { stringData: { file: 'user: shop\npassword: "hunter2"\n' } };
+    const preview = [object('change', 'secrets', { manifest })];
+    expect(withoutSecrets(JSON.stringify(manifest), preview)).not.toContain('hunter2');
+  });
+
+  const open = { spec: { rules: [{ host: 'shop.test', http: { paths: [{ path: '/' }] } }] } };
+  const closed = { ...open, metadata: { annotations: { allowlist: '192.0.2.0/24' } } };
+  it.each([
+    object('create', 'ingresses.networking.k8s.io', { live: null, after: open }),
+    object('create', 'services', { live: null, after: { spec: { type: 'LoadBalancer' } } }),
+    object('delete', 'ingresses.networking.k8s.io', { live: closed }),
+    // The dry run keeps what Helm 3 has added.
+    object('change', 'ingresses.networking.k8s.io', {
+      live: closed,
+      after: closed,
+      current: closed,
+      manifest: open,
+    }),
+  ])('begins with what it does to access to $effect $type.kind', (each) => {
+    expect(previewLines([object('change', 'pods'), each])[0]).toMatch(/^Warning: .* access/);
   });
 
   it.each([
