@@ -8,7 +8,7 @@ import {
   parseClusterHealingPolicy,
   parseHealingPolicy,
 } from '../../kubernetes/objects/parse-kinds.ts';
-import { textsAt } from '../../kubernetes/objects/raw-json.ts';
+import { marksOf } from '../../kubernetes/objects/raw-json.ts';
 import type { Cluster } from '../cluster.ts';
 import { KINDS } from '../kinds.ts';
 
@@ -25,11 +25,7 @@ const isSelected = async (cluster: Cluster, workload: Targetable): Promise<boole
   if (candidates.length === 0) return own.missing === '' && wide.missing === '' ? false : null;
   const raw = await cluster.get(BUILT_IN.namespaces, { name: namespace }).catch(() => null);
   if (raw === null) return null;
-  const facts = {
-    name: namespace,
-    labels: textsAt(raw, 'metadata', 'labels'),
-    annotations: textsAt(raw, 'metadata', 'annotations'),
-  };
+  const facts = { name: namespace, ...marksOf(raw) };
   if (candidates.some((policy) => selectsNamespace(policy, facts, ''))) return true;
   return own.missing === '' ? false : null;
 };

@@ -3,9 +3,9 @@
  * What a rollback may write. Whoever may write Secrets in a namespace decides what its stored manifests say, so Helm
  * gets no more than such a user has.
  */
-import { isMarked, NO_ROLLBACK, protectingMark } from '../../base/domain/cluster/marks.ts';
+import { protectionOf } from '../../control/healing/actions/undo/revert/adapters.ts';
 import type { ResourceType } from '../../kubernetes/client/resource.ts';
-import { at, textsAt } from '../../kubernetes/objects/raw-json.ts';
+import { at } from '../../kubernetes/objects/raw-json.ts';
 import { objectText, type Previewed, type ReleaseObject } from './preview.ts';
 
 type RbacRule = Readonly<Record<'apiGroups' | 'resources' | 'verbs', readonly string[]>>;
@@ -66,16 +66,6 @@ const losesClaims = ({ live, after }: Previewed): boolean =>
   at(after, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenScaled') === 'Delete' &&
   Number(at(after, 'spec', 'replicas')) < Number(at(live, 'spec', 'replicas'));
 
-const protectionOf = (live: unknown): string | null => {
-  const annotationsOf = (each: unknown) => textsAt(each, 'metadata', 'annotations');
-  if (
-    [live, at(live, 'spec', 'template')].some((each) => isMarked(annotationsOf(each), NO_ROLLBACK))
-  )
-    return `the annotation \`${NO_ROLLBACK}\``;
-  const labels = textsAt(live, 'metadata', 'labels');
-  return protectingMark({ labels, annotations: annotationsOf(live) });
-};
-
 const objectionTo = (object: Previewed, bounds: Bounds): string | null => {
   const outside = whyOutOfBounds(object, bounds);
   if (outside !== null) return outside;
@@ -83,7 +73,7 @@ const objectionTo = (object: Previewed, bounds: Bounds): string | null => {
   if (['delete', 'hook'].includes(object.effect) && mayHoldData(object))
     return 'deleting it may delete data';
   if (losesClaims(object)) return 'with fewer replicas it deletes their volume claims';
-  const mark = protectionOf(object.live);
+  const mark = protectionOf(object.live, true);
   return mark && `it has ${mark}`;
 };
 

@@ -4,7 +4,7 @@ import type { HealingPolicy } from '../../api/healing-policy.ts';
 import { GROUP, VERSION } from '../../api/scalars.ts';
 import { type Fact, unknown } from '../../base/domain/actions/fact.ts';
 import { parseHealingPolicy } from '../../kubernetes/objects/parse-kinds.ts';
-import { textsAt } from '../../kubernetes/objects/raw-json.ts';
+import { marksOf, textsAt } from '../../kubernetes/objects/raw-json.ts';
 import { gatherClusterPolicies } from '../gather/cluster-policies.ts';
 import { mapFact, type ReadPorts, readObject } from '../gather/reads.ts';
 import type { ChangeFacts, Controls } from '../safety/change-facts.ts';
@@ -32,9 +32,7 @@ export const readNamespace = async (
   const fact = await getNamespace(ports, name);
   if (fact.kind === 'unknown') return fact;
   if (fact.value === null) return unknown(`${fact.source}: the namespace does not exist`);
-  const labels = textsAt(fact.value, 'metadata', 'labels');
-  const annotations = textsAt(fact.value, 'metadata', 'annotations');
-  return { ...fact, value: { name, labels, annotations } };
+  return { ...fact, value: { name, ...marksOf(fact.value) } };
 };
 
 /** Reads the annotations of the operator's namespace. */

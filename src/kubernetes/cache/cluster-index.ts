@@ -30,7 +30,7 @@ import {
   parseReplicaHold,
 } from '../objects/parse-kinds.ts';
 import { controllerOf, type ObservedPod, observedPod } from '../objects/pod-facts.ts';
-import { textAt, textsAt } from '../objects/raw-json.ts';
+import { marksOf, textAt, textsAt } from '../objects/raw-json.ts';
 import { revisionIn } from '../objects/revision.ts';
 import { serviceFacts } from '../objects/service-facts.ts';
 import { workloadWithStore } from '../objects/stores/recognize.ts';
@@ -52,8 +52,7 @@ import { RouteIndex } from './route-index.ts';
 const namespaceFacts = (raw: object): NamespaceFacts => ({
   name: textAt(raw, 'metadata', 'name'),
   uid: textAt(raw, 'metadata', 'uid'),
-  labels: textsAt(raw, 'metadata', 'labels'),
-  annotations: textsAt(raw, 'metadata', 'annotations'),
+  ...marksOf(raw),
   deleting: textAt(raw, 'metadata', 'deletionTimestamp') !== '',
 });
 

@@ -18,6 +18,18 @@ export const RECORDS = {
   resource: 'healingactions',
 } as const;
 
+/** Builds a merge patch of a record's status, which fails if the record has changed since it was read. */
+export const recordPatch = ({ metadata }: HealingAction, status: object) =>
+  ({
+    ...RECORDS,
+    verb: 'patch',
+    namespace: metadata.namespace,
+    name: metadata.name,
+    subresource: 'status',
+    patchType: 'merge',
+    body: { metadata: { resourceVersion: metadata.resourceVersion }, status },
+  }) as const;
+
 /** The phase of a record; one that has no status yet is Planned. */
 export const phaseOf = (record: HealingAction): Phase => record.status?.phase ?? 'Planned';
 

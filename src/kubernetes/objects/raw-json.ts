@@ -54,3 +54,8 @@ export const timeAt = (value: unknown, ...path: readonly string[]): number | nul
   const ms = text === '' || text.length > 40 ? Number.NaN : Date.parse(text);
   return Number.isNaN(ms) ? null : ms;
 };
+
+export const marksOf = (object: unknown) => ({
+  labels: textsAt(object, 'metadata', 'labels'),
+  annotations: textsAt(object, 'metadata', 'annotations'),
+});

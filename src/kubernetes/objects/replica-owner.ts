@@ -15,7 +15,7 @@ import { parseJson } from '../../base/domain/runtime/json.ts';
 import { downtimeOf, isSleepEntry, savedByDownscaler } from './downtime.ts';
 import { previousManagers } from './field-managers.ts';
 import { controllerOf } from './pod-facts.ts';
-import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
+import { at, countAt, listAt, marksOf, textAt, textsAt, timeAt } from './raw-json.ts';
 
 const KEDA = 'autoscaling.keda.sh';
 /** What Go's `ParseBool` reads as false. KEDA takes every other value for true, even one that it cannot parse. */
@@ -248,10 +248,7 @@ const commonOf = (raw: unknown, field: string, value: number) => ({
   isSet: at(raw, 'spec', field) !== undefined,
   manager: textAt(managersOf(raw, field).at(-1), 'manager'),
   deployed: deployedOf(raw, field),
-  protectedBy: protectingMark({
-    labels: textsAt(raw, 'metadata', 'labels'),
-    annotations: textsAt(raw, 'metadata', 'annotations'),
-  }),
+  protectedBy: protectingMark(marksOf(raw)),
 });
 
 /** Splits an `apiVersion`. */

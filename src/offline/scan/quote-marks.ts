@@ -5,7 +5,7 @@ import { type Marks, NO_LOG_QUOTES } from '../../base/domain/cluster/marks.ts';
 import { type Withholds, withholdsIn } from '../../control/healing/detect/investigate/withheld.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
 import type { ObservedPod } from '../../kubernetes/objects/pod-facts.ts';
-import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
+import { marksOf, textAt } from '../../kubernetes/objects/raw-json.ts';
 import type { Source } from './source.ts';
 
 interface WorkloadWithPods {
@@ -41,10 +41,7 @@ export class QuoteMarks {
   }
 
   addNamespace(raw: object): void {
-    this.#namespaces.set(textAt(raw, 'metadata', 'name'), {
-      labels: textsAt(raw, 'metadata', 'labels'),
-      annotations: textsAt(raw, 'metadata', 'annotations'),
-    });
+    this.#namespaces.set(textAt(raw, 'metadata', 'name'), marksOf(raw));
   }
 
   /** Reads the Namespaces that no list has returned. */

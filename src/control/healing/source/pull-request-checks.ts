@@ -14,7 +14,7 @@ import type { Leadership } from '../../../base/domain/cluster/cluster.ts';
 import { protectingMark } from '../../../base/domain/cluster/marks.ts';
 import { collectionOf } from '../../../base/domain/cluster/workload-kinds.ts';
 import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
-import { at, textAt, textsAt } from '../../../kubernetes/objects/raw-json.ts';
+import { at, marksOf, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { editedPolicy, readControls } from '../../change/controls.ts';
 import { type OperatorSettings, watchedFacts } from '../../change/watched-facts.ts';
 import { readObject } from '../../gather/reads.ts';
@@ -79,11 +79,6 @@ export const actionsAbout = (source: IncidentSource, actions: readonly HealingAc
 export const isBeingUndone = (source: IncidentSource, actions: readonly HealingAction[]): boolean =>
   actionsAbout(source, actions).some(isLive);
 
-const labelsAndAnnotationsOf = (object: unknown) => ({
-  labels: textsAt(object, 'metadata', 'labels'),
-  annotations: textsAt(object, 'metadata', 'annotations'),
-});
-
 /** Evaluates the guards on live reads; `null`: the pull request may be opened now. */
 export const objectionToOpening = async (
   ports: SourcePorts,
@@ -112,7 +107,7 @@ export const objectionToOpening = async (
   if (raw.kind === 'unknown') return { message: raw.missing };
   const controls = await readControls(ports, watched);
   const annotations = [raw.value, at(raw.value, 'spec', 'template')].map(
-    (each) => labelsAndAnnotationsOf(each).annotations,
+    (each) => marksOf(each).annotations,
   );
   const rejected = actionsAbout(source, actions).find((each) => phaseOf(each) === 'Rejected');
   const refusal =
@@ -123,7 +118,7 @@ export const objectionToOpening = async (
       alsoChanged: [
         {
           text: workloadText(workload.ref),
-          protectedBy: protectingMark(labelsAndAnnotationsOf(raw.value)),
+          protectedBy: protectingMark(marksOf(raw.value)),
         },
       ],
       source,

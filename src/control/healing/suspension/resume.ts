@@ -6,7 +6,7 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import type { SuspensionStatus } from '../../../api/suspension.ts';
 import type { ApiReply } from '../../../base/domain/cluster/cluster.ts';
 import { handBackPatch } from '../../../kubernetes/objects/field-managers.ts';
-import { RECORDS } from '../../../kubernetes/objects/healing-action.ts';
+import { recordPatch } from '../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../kubernetes/objects/parse-kinds.ts';
 import type { ReadPorts } from '../../gather/reads.ts';
 import {
@@ -25,20 +25,12 @@ import {
  */
 export const recordSuspension = async (
   { cluster }: ReadPorts,
-  { metadata: { namespace, name, uid, resourceVersion } }: HealingAction,
+  record: HealingAction,
   status: SuspensionStatus,
 ): Promise<HealingAction | null> => {
   // In a merge patch, `null` removes what the previous state has set.
   const suspension = { reason: null, error: null, revertedIn: null, ...status };
-  const reply = await cluster.send({
-    ...RECORDS,
-    namespace,
-    name,
-    verb: 'patch',
-    subresource: 'status',
-    patchType: 'merge',
-    body: { metadata: { uid, resourceVersion }, status: { suspension } },
-  });
+  const reply = await cluster.send(recordPatch(record, { suspension }));
   return reply.kind === 'ok' ? parseHealingAction(reply.body) : null;
 };
 

@@ -13,7 +13,7 @@ import {
 } from '../../../../base/domain/telemetry/log-text.ts';
 import { durationMs } from '../../../../base/domain/text/duration.ts';
 import { controllerOf } from '../../../../kubernetes/objects/pod-facts.ts';
-import { at, listAt, textAt, textsAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, marksOf, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { SettleInput, SettleResult } from '../../execute/action.ts';
 import { hasWorkEnded, workersOf } from './sidecars.ts';
@@ -67,10 +67,7 @@ const terminationsOf = (job: unknown, pod: unknown): readonly unknown[] => {
 };
 
 const forbidsQuotes = (object: unknown): boolean =>
-  forbidsLogQuotes({
-    labels: textsAt(object, 'metadata', 'labels'),
-    annotations: textsAt(object, 'metadata', 'annotations'),
-  });
+  forbidsLogQuotes(marksOf(object));
 
 /**
  * Returns the exit code and the message of the first container that failed, or else of the first that ended. If the

@@ -12,6 +12,7 @@ import {
 } from '../../../../kubernetes/objects/template-references.ts';
 import type { Place } from '../../../gather/reads.ts';
 import type { Templates } from '../../diagnose/release/undo.ts';
+import { nameList } from '../../../safety/object-names.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
 /** The kinds that the operator may be permitted to read. Secrets are not among them, whatever RBAC says. */
@@ -22,7 +23,6 @@ const RESOURCES: Readonly<Record<string, string>> = {
 };
 /** Limit of reads for one decision; further objects count as unreadable. */
 const MAX_READS = 32;
-const MAX_NAMED = 5;
 
 /** Returns the references that only `to` has. Going back makes nothing worse for objects that both templates need. */
 export const onlyOfPrevious = ({ from, to }: Templates): readonly Reference[] => {
@@ -77,8 +77,7 @@ const namesOf = (
   const names = matching
     .filter((each) => each.key === undefined || !listedReferences.has(objectKey(each)))
     .map(({ kind, name, key }) => `${key === undefined ? '' : `key ${key} of `}${kind} ${name}`);
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : '';
-  return names.slice(0, MAX_NAMED).join(', ') + more;
+  return nameList(names);
 };
 
 /** Describes the missing objects, as a clause about the workload; `null` if none is known to be missing. */

@@ -18,7 +18,7 @@ import type { ApiReply, ApiRequest } from '../../../../base/domain/cluster/clust
 import type { AnalysisAnswer, AnalysisQuery } from '../../../../base/domain/messages/analysis.ts';
 import { backoffMs } from '../../../../base/domain/runtime/backoff.ts';
 import type { MonoMs, UnixMs } from '../../../../base/domain/runtime/clock.ts';
-import { RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
+import { RECORDS, recordPatch } from '../../../../kubernetes/objects/healing-action.ts';
 import type { ApprovalDecision } from '../../../change/approval/decision.ts';
 import type { SeenWorkload } from '../../../gather/workloads.ts';
 import type { Action, ObjectPreconditions, SettleInput, VerifyResponse } from '../action.ts';
@@ -281,16 +281,7 @@ export const statusPatch = (
   // A merge patch keeps the fields that it omits, and deletes those that are null. So every stored field is set to null
   // first, and `status` then puts back the ones that stay.
   const cleared = Object.fromEntries(Object.keys(record.status ?? {}).map((name) => [name, null]));
-  return {
-    verb: 'patch',
-    ...RECORDS,
-    namespace: record.metadata.namespace,
-    name: record.metadata.name,
-    subresource: 'status',
-    patchType: 'merge',
-    body: {
-      metadata: { resourceVersion: record.metadata.resourceVersion },
-      status: {
+  return recordPatch(record, {
         ...cleared,
         ...status,
         ...(change.approval && {
@@ -305,9 +296,7 @@ export const statusPatch = (
           },
         }),
         conditions: conditionsFor({ ...record, status }),
-      },
-    },
-  };
+  });
 };
 
 /**

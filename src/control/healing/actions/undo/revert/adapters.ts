@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says which fields of an object a revert may write, and what it keeps of a healthy object to do so. */
 
-import { FLOOR } from '../../../../../base/domain/cluster/marks.ts';
+import { FLOOR, isMarked, NO_ROLLBACK, protectingMark } from '../../../../../base/domain/cluster/marks.ts';
 import {
   isRoute,
   restorableCollection,
@@ -14,7 +14,7 @@ import {
   metadataGroup,
   VERSION_LABELS,
 } from '../../../../../kubernetes/objects/changes/metadata.ts';
-import { at, listAt, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, marksOf, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { LAST_APPLIED } from '../../../../../kubernetes/objects/replica-owner.ts';
 
 /** The parts of an object that go back whole with a kind of change. Any other field does only if a change names it. */
@@ -77,6 +77,12 @@ export const isCreatedAgain = (kind: string, healthy: unknown): boolean =>
 /** Whether a ReplicaHold has raised the minimum of an autoscaler, which is then neither kept as healthy nor written. */
 export const isHeld = (raw: unknown): boolean =>
   textAt(raw, 'metadata', 'annotations', FLOOR) !== '';
+
+/** Names the mark that keeps an undo from an object. @param isRelease whether an earlier release would return */
+export const protectionOf = (raw: unknown, isRelease: boolean): string | null =>
+  isRelease && [raw, at(raw, 'spec', 'template')].some((each) => isMarked(marksOf(each).annotations, NO_ROLLBACK))
+    ? `the annotation \`${NO_ROLLBACK}\``
+    : protectingMark(marksOf(raw));
 
 /** Returns where the API server keeps an object. */
 export const placeOf = ({ kind, namespace, name }: ObjectName) => ({

@@ -82,10 +82,8 @@ const httpRouteEndpoints = (route: unknown): readonly Endpoint[] =>
 const missingIn = <T>(others: readonly unknown[], some: readonly T[]): readonly T[] =>
   some.filter((each) => !others.some((other) => isDeepStrictEqual(other, each)));
 
-const listed = (names: readonly string[]): string => nameList([...new Set(names)]);
-
 const hostsOf = (endpoints: readonly Endpoint[]): string =>
-  listed(endpoints.map(({ host }) => host));
+  nameList(endpoints.map(({ host }) => host));
 
 const tlsHostsOf = (route: unknown): readonly unknown[] =>
   listAt(route, 'spec', 'tls').flatMap((each) => orAll(listAt(each, 'hosts')));
@@ -134,7 +132,7 @@ const ofRoute = (kind: string, versions: Versions): Exposure => {
       differingIn(versions, 'spec').some((each) => /^(ingressClassName|parentRefs)$/.test(each)) &&
         'move to another gateway',
       bypassed.length > 0 &&
-        `send requests to Service ${listed(reached) || '(none)'} again, and bypass ${listed(bypassed)}`,
+        `send requests to Service ${nameList(reached) || '(none)'} again, and bypass ${nameList(bypassed)}`,
     ],
   };
 };
@@ -195,7 +193,7 @@ export const unknownExposure = ({ revert, deploy }: ActionFacts): Clause | null 
   return because(
     'OpensAccess',
     names.length > 0 &&
-      `the undo may loosen access: ${listed(names)} would go back too, so check it in the preview`,
+      `the undo may loosen access: ${nameList(names)} would go back too, so check it in the preview`,
   );
 };
 

@@ -6,18 +6,13 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { MAX_FIELDS } from '../../../../../api/revert.ts';
-import {
-  DOWNSCALER_SAVED,
-  isMarked,
-  NO_ROLLBACK,
-  protectingMark,
-} from '../../../../../base/domain/cluster/marks.ts';
+import { DOWNSCALER_SAVED } from '../../../../../base/domain/cluster/marks.ts';
 import { isHomeostatChange, isRestartOnly } from '../../../../../base/domain/diagnosis/change.ts';
 import { isSameDeploy } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../../kubernetes/objects/pod-facts.ts';
-import { at, listAt, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, marksOf, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { writeOf } from '../../../diagnose/release/undo.ts';
 import type { Intent, Precondition } from '../../../execute/action.ts';
@@ -25,7 +20,7 @@ import { waitStep } from '../../../execute/shared/data-safety.ts';
 import { checksOf } from '../checks.ts';
 import { ROUNDING_MS } from '../timestamps.ts';
 import { onEveryWorkload } from '../writer.ts';
-import { autoscalerOf, isHeld } from './adapters.ts';
+import { autoscalerOf, isHeld, protectionOf } from './adapters.ts';
 import { earlierReverts } from './approval.ts';
 import { hasValues, isDeleted, type ObjectEdit } from './edits.ts';
 import { pathsIn } from './fields.ts';
@@ -54,8 +49,6 @@ const CONTROLLERS =
 /** Matches the labels by which a selector picks a single pod, such as `statefulset.kubernetes.io/pod-name`. */
 const ONE_POD = /(?:^|\/)pod-(?:name|index)$/;
 
-const annotationsOf = (raw: unknown) => textsAt(raw, 'metadata', 'annotations');
-
 /** Returns the first objection to any edited object, as the object is now or, if it was deleted, as it was. */
 const onEveryObject =
   (objectionTo: (edit: ObjectEdit, raw: unknown) => string | null) =>
@@ -67,14 +60,8 @@ const onEveryObject =
     })[0] ?? null;
 
 const protectedBy = ({ kinds, checksums }: ObjectEdit, raw: unknown): string | null => {
-  const forbidsRollback = [raw, at(raw, 'spec', 'template')].some((each) =>
-    isMarked(annotationsOf(each), NO_ROLLBACK),
-  );
-  // The annotation forbids going back to an earlier release. Restoring only checksums keeps the release.
-  if (forbidsRollback && !checksums && kinds.includes('Template'))
-    return `has the annotation \`${NO_ROLLBACK}\``;
-  const labels = textsAt(raw, 'metadata', 'labels');
-  const mark = protectingMark({ labels, annotations: annotationsOf(raw) });
+  // Restoring only checksums keeps the release.
+  const mark = protectionOf(raw, !checksums && kinds.includes('Template'));
   return mark && `has ${mark}`;
 };
 
@@ -94,7 +81,7 @@ const controllerObjection = (
       fields.some(({ path }) => path.includes(ARGO_HASH)));
   if (hasArgoSelector)
     return 'has a selector that Argo Rollouts sets, and a revert could select a previous release: correct it yourself';
-  const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in annotationsOf(raw);
+  const isDownscaled = kinds.includes('Replicas') && DOWNSCALER_SAVED in marksOf(raw).annotations;
   const isByController = CONTROLLERS.test(manager) && !GIT_MANAGERS.has(manager);
   return isDownscaled || isByController
     ? 'was changed by a controller, which would change it again: check the settings of that controller'

@@ -9,7 +9,7 @@ import type { WrittenField } from '../../../../../api/revert.ts';
 import { timeText } from '../../../../../base/domain/runtime/clock.ts';
 import type { Task } from '../../../../../base/domain/runtime/tasks.ts';
 import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
-import { phaseOf, RECORDS } from '../../../../../kubernetes/objects/healing-action.ts';
+import { phaseOf, recordPatch } from '../../../../../kubernetes/objects/healing-action.ts';
 import { readObject } from '../../../../gather/reads.ts';
 import type { HealingPorts } from '../../../ports.ts';
 import { placeOf } from './adapters.ts';
@@ -39,7 +39,7 @@ const reportReturnedValues = async (
   options: StoreOptions,
   record: HealingAction,
 ): Promise<boolean> => {
-  const { namespace, name, resourceVersion } = record.metadata;
+  const { namespace, name } = record.metadata;
   const store = await ValueStore.require(ports, options);
   if (store.kind === 'unknown') return false;
   const returned: WrittenField[] = [];
@@ -58,15 +58,7 @@ const reportReturnedValues = async (
       MAX_MESSAGE,
     );
   const changeReturned = { time: timeText(ports.clock.wallMs()), message };
-  const reply = await ports.cluster.send({
-    ...RECORDS,
-    namespace,
-    name,
-    verb: 'patch',
-    subresource: 'status',
-    patchType: 'merge',
-    body: { metadata: { resourceVersion }, status: { changeReturned } },
-  });
+  const reply = await ports.cluster.send(recordPatch(record, { changeReturned }));
   if (reply.kind !== 'ok') return false;
   ports.events.emit({
     type: 'Warning',

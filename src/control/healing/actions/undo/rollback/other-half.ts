@@ -14,7 +14,7 @@ import {
 } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
 import { configurationOf, usesOf } from '../../../../../kubernetes/objects/configuration.ts';
-import { textAt, textsAt, timeAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { marksOf, textAt, timeAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { managersOf } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { ownerStep, undoWhole } from '../../../diagnose/changes/owner-command.ts';
 import type { VerdictFacts } from '../../../diagnose/release/facts.ts';
@@ -47,13 +47,15 @@ const releasesOf = (plan: RollbackPlan, { deploy }: Facts): readonly Write[] =>
     return logged ?? { manager: lastManagerOf(plan), atMs: createdAtMs };
   });
 
-/** Names a pod annotation with the checksum of a `kind` of object, if it differs between the two revisions. */
-export const changedChecksum = ({ from, to }: RollbackPlan, kind: string): string | undefined => {
-  const before = textsAt(to.template, 'metadata', 'annotations');
-  return Object.entries(textsAt(from.template, 'metadata', 'annotations')).find(
-    ([name, value]) => checksumOf(name) === kind && before[name] !== value,
-  )?.[0];
-};
+/** Lists the checksum annotations of the bad revision that the other one does not have. */
+export const changedChecksums = ({ from, to }: RollbackPlan) =>
+  Object.entries(marksOf(from.template).annotations).filter(
+    ([name, value]) => checksumOf(name) && marksOf(to.template).annotations[name] !== value,
+  );
+
+/** Names the first of those for a `kind` of object. */
+export const changedChecksum = (plan: RollbackPlan, kind: string): string | undefined =>
+  changedChecksums(plan).find(([name]) => checksumOf(name) === kind)?.[0];
 
 /** The ConfigMaps and Secrets that a revision reads. */
 export const usedBy = ({ template }: RollbackPlan['to']) => usesOf([configurationOf(template)]);

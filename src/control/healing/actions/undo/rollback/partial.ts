@@ -17,7 +17,7 @@ import { difference, type PatchOperation } from '../../../diagnose/release/diffe
 import type { VerdictFacts } from '../../../diagnose/release/facts.ts';
 import { planRollback, type RollbackPlan } from '../../../diagnose/release/revisions.ts';
 import type { ActionFacts } from '../../../execute/action.ts';
-import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
+import { changedChecksums, leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
 
 type Facts = ActionFacts & VerdictFacts;
 
@@ -33,10 +33,7 @@ const checksumsToKeep = (plan: RollbackPlan, facts: Facts) => {
   const staying = facts.peers.filter((pod) => pod.templateHash === plan.to.hash && serves(pod));
   if (staying.length >= facts.workload.desiredReplicas || !leftOfDeploy(plan, facts)?.isSetting)
     return undefined;
-  const before = annotationsOf(plan.to);
-  return Object.entries(annotationsOf(plan.from)).filter(
-    ([name, value]) => checksumOf(name) !== undefined && before[name] !== value,
-  );
+  return changedChecksums(plan);
 };
 
 /** Whether both revisions have a checksum in common. If not, the newer cannot be the result of a partial rollback. */

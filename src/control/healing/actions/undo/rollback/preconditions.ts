@@ -21,7 +21,7 @@ import { EARLY_ALARM } from '../../../../../base/domain/evidence/warm-up.ts';
 import { templateCommand } from '../../../../../kubernetes/objects/helm-fields.ts';
 import { argoNameOf } from '../../../../../kubernetes/objects/origin.ts';
 import { controllerOf } from '../../../../../kubernetes/objects/pod-facts.ts';
-import { at, listAt, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, marksOf, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { gitToolOf, hasApplications } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { trackedText } from '../../../../gitops/source-text.ts';
 import { servesSteadily } from '../../../../safety/failing-pods.ts';
@@ -46,7 +46,7 @@ import { refusedLogin } from '../refused-login.ts';
 import type { Writer } from '../writer.ts';
 import { holderBlocked } from './argo.ts';
 import { maskedPatch } from './masked-patch.ts';
-import { leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
+import { changedChecksums, leftOfDeploy, otherHalf, stepOfOwner } from './other-half.ts';
 import type { RollbackParams } from './params.ts';
 import { partOf } from './part.ts';
 import { dropsChecksum, halfWarning, whyNotHalf } from './partial.ts';
@@ -117,23 +117,18 @@ const neverRolledOut = (plan: RollbackPlan, facts: Facts): string | null => {
   return `never finished the rollout of revision ${to.number}, so that revision is not known to work. ${next}`;
 };
 
-const annotationsOf = (object: unknown) => textsAt(object, 'metadata', 'annotations');
-
 const optedOut = ({ raw, holder, from, to, revisions }: RollbackPlan): string | null => {
   const undone = [from, ...revisions.filter(({ number }) => number > to.number)];
   const objects = [raw, holder, ...undone.map(({ template }) => template)];
-  const isOptedOut = objects.some((each) => isMarked(annotationsOf(each), NO_ROLLBACK));
+  const isOptedOut = objects.some((each) => isMarked(marksOf(each).annotations, NO_ROLLBACK));
   return isOptedOut ? `has the annotation \`${NO_ROLLBACK}\`` : null;
 };
 
 /** Warns of a changed checksum whose configuration a rollback does not restore. */
 const notRestored = (plan: RollbackPlan, facts: Facts): Clause | null => {
-  const { from, to, isAbort } = plan;
   // `halfWarning` already reports what stays, so a changed checksum needs no second warning.
-  if (isAbort || leftOfDeploy(plan, facts) !== undefined) return null;
-  const checksum = Object.entries(annotationsOf(from.template)).find(
-    ([name, value]) => /checksum/i.test(name) && annotationsOf(to.template)[name] !== value,
-  );
+  if (plan.isAbort || leftOfDeploy(plan, facts) !== undefined) return null;
+  const checksum = changedChecksums(plan).find(([name]) => /checksum/i.test(name));
   return because(
     'PartialUndo',
     checksum &&
