@@ -83,8 +83,10 @@ const stepText = (action: HealingAction, verb: string, path: string): string => 
     return `raise ${field} from ${current} to ${proposed} in ${verb === 'resize' ? 'one running pod' : 'the pod template'}`;
   }
   if (spec.revert === undefined || verb === 'handBack') return text;
-  if (verb === 'awaitHelm') return `let your helm roll release ${spec.revert.name} back`;
-  if (verb === 'helmDone') return 'wait until helm has ended';
+  if (isHelmVerb(verb)) {
+    const { badRevision: from, healthyRevision: to } = spec.revert.helm ?? {};
+    return `roll all of release ${spec.revert.name} back${from && to ? ` from revision ${from} to ${to}` : ''}, with your own helm`;
+  }
   const object = path.split('/').slice(-2).join('/');
   if (verb === 'promote') return `promote ${object} fully, without its steps and analyses`;
   return verb === 'restore'
@@ -113,7 +115,7 @@ const whyOf = (
 
 /** A trial stores no undo requests, yet takes back what has not helped, unless it begins with an eviction. */
 const undoText = ({ spec }: HealingAction): string | undefined => {
-  if (spec.revert?.helm) return 'Homeostat cannot take it back: only another Helm upgrade can';
+  if (spec.revert?.helm) return 'If the rollback makes things worse, only another Helm upgrade undoes it';
   const reason = spec.undoUnavailableReason?.replace(/\.$/, '');
   if (!spec.trial) return reason && `No way back: ${reason}`;
   return spec.intents[0]?.verb === 'evict'
@@ -130,7 +132,7 @@ const ofAction = (action: HealingAction, why: string): Particulars => {
     incident: { namespace: metadata.namespace, name: spec.incidentRef.name },
     steps: spec.intents.map(({ verb, path, body }) => ({
       summary: stepText(action, verb, path),
-      ...(verb === 'handBack' && { isBookkeeping: true }),
+      ...(['handBack', 'helmDone'].includes(verb) && { isBookkeeping: true }),
       path: isHelmVerb(verb) ? null : path,
       body: body === undefined ? null : indented(body),
     })),

@@ -18,7 +18,10 @@ export const Command = (props: { text: string; isYaml?: boolean }) => {
     );
   return (
     <div class="command">
-      <code>{text}</code>
+      <code>
+        {/* A browser would break a line between the two hyphens of a flag. */}
+        {text.split(/(?<= )(--[a-z]+)/).map((part, index) => (index % 2 ? <span key={index} class="nowrap">{part}</span> : part))}
+      </code>
       <IconButton
         icon={isCopied ? 'check' : 'copy'}
         label={isCopied ? 'Copied' : `Copy ${props.isYaml ? 'YAML' : 'command'}`}

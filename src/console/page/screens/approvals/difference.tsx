@@ -74,7 +74,8 @@ const FieldTable = ({ label, rows, titles }: TableProps) => (
 export const Fields = (props: { fields: readonly ChangedField[]; titles?: Titles }) => {
   const { fields, titles = ['Now', 'After approval'] } = props;
   const main = fields.filter(({ isMinor }) => !isMinor);
-  const telling = main.some(hasValue)
+  // A deletion is shown to everyone, and must not fold away the fields whose values are not.
+  const telling = main.some((each) => hasValue(each) && each.path !== 'the whole object')
     ? main.filter((each) => each.explainsError || hasValue(each))
     : main;
   const open = (telling.length > 0 ? telling : fields).slice(0, OPEN_ROWS);

@@ -76,13 +76,19 @@ const withHelmReason =
     if (release === undefined) return whyAsk(facts);
     const objects = nameList(unrestorable.map((each) => each.replace('/', ' '))) || 'all of it';
     const hasSecret = unrestorable.some((each) => each.startsWith('Secret/'));
+    const { true: first = [], false: rest = [] } = Object.groupBy(
+      present(whyAsk(facts)).filter(({ isPlan }) => !isPlan),
+      ({ reason }) => String(reason === 'OpensAccess' || reason === 'UndoesDeploy'),
+    );
+    // A phone shows only the first lines.
     return [
-      ...present(whyAsk(facts)).filter(({ isPlan }) => !isPlan),
+      ...first,
+      because('NeedsHelm', hasSecret && 'if a password was rotated, the old one returns'),
       because(
         'NeedsHelm',
         `Homeostat cannot restore ${objects}, so the plugin shows a preview, and then rolls all of release ${release} back with your own helm`,
       ),
-      because('NeedsHelm', hasSecret && 'if a password was rotated, the old one returns'),
+      ...rest,
     ];
   };
 
