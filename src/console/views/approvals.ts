@@ -115,7 +115,8 @@ const whyOf = (
 
 /** A trial stores no undo requests, yet takes back what has not helped, unless it begins with an eviction. */
 const undoText = ({ spec }: HealingAction): string | undefined => {
-  if (spec.revert?.helm) return 'If the rollback makes things worse, only another Helm upgrade undoes it';
+  if (spec.revert?.helm)
+    return 'If the rollback makes things worse, only another Helm upgrade undoes it';
   const reason = spec.undoUnavailableReason?.replace(/\.$/, '');
   if (!spec.trial) return reason && `No way back: ${reason}`;
   return spec.intents[0]?.verb === 'evict'

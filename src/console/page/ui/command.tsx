@@ -20,7 +20,9 @@ export const Command = (props: { text: string; isYaml?: boolean }) => {
     <div class="command">
       <code>
         {/* A browser would break a line between the two hyphens of a flag. */}
-        {text.split(/(?<= )(--[a-z]+)/).map((part, index) => (index % 2 ? <span key={index} class="nowrap">{part}</span> : part))}
+        {text
+          .split(/(?<= )(--[a-z]+)/)
+          .map((part, index) => (index % 2 ? <span key={index}>{part}</span> : part))}
       </code>
       <IconButton
         icon={isCopied ? 'check' : 'copy'}

@@ -66,8 +66,7 @@ const terminationsOf = (job: unknown, pod: unknown): readonly unknown[] => {
     .flatMap((status) => at(status, 'state', 'terminated') ?? []);
 };
 
-const forbidsQuotes = (object: unknown): boolean =>
-  forbidsLogQuotes(marksOf(object));
+const forbidsQuotes = (object: unknown): boolean => forbidsLogQuotes(marksOf(object));
 
 /**
  * Returns the exit code and the message of the first container that failed, or else of the first that ended. If the

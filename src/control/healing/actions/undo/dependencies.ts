@@ -11,8 +11,8 @@ import {
   referencesOf,
 } from '../../../../kubernetes/objects/template-references.ts';
 import type { Place } from '../../../gather/reads.ts';
-import type { Templates } from '../../diagnose/release/undo.ts';
 import { nameList } from '../../../safety/object-names.ts';
+import type { Templates } from '../../diagnose/release/undo.ts';
 import type { ActionFacts } from '../../execute/action.ts';
 
 /** The kinds that the operator may be permitted to read. Secrets are not among them, whatever RBAC says. */

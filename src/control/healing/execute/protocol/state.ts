@@ -282,20 +282,20 @@ export const statusPatch = (
   // first, and `status` then puts back the ones that stay.
   const cleared = Object.fromEntries(Object.keys(record.status ?? {}).map((name) => [name, null]));
   return recordPatch(record, {
-        ...cleared,
-        ...status,
-        ...(change.approval && {
-          // Nested objects are merged too, so these fields are deleted unless the change sets them.
-          approval: {
-            problem: null,
-            leaderToMove: null,
-            blockedUntil: null,
-            // The plugin may withdraw an approval that still waits.
-            ...(change.phase === 'AwaitingApproval' && { approvedBy: null }),
-            ...change.approval,
-          },
-        }),
-        conditions: conditionsFor({ ...record, status }),
+    ...cleared,
+    ...status,
+    ...(change.approval && {
+      // Nested objects are merged too, so these fields are deleted unless the change sets them.
+      approval: {
+        problem: null,
+        leaderToMove: null,
+        blockedUntil: null,
+        // The plugin may withdraw an approval that still waits.
+        ...(change.phase === 'AwaitingApproval' && { approvedBy: null }),
+        ...change.approval,
+      },
+    }),
+    conditions: conditionsFor({ ...record, status }),
   });
 };
 

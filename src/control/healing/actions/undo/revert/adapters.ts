@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Says which fields of an object a revert may write, and what it keeps of a healthy object to do so. */
 
-import { FLOOR, isMarked, NO_ROLLBACK, protectingMark } from '../../../../../base/domain/cluster/marks.ts';
+import {
+  FLOOR,
+  isMarked,
+  NO_ROLLBACK,
+  protectingMark,
+} from '../../../../../base/domain/cluster/marks.ts';
 import {
   isRoute,
   restorableCollection,
@@ -80,7 +85,10 @@ export const isHeld = (raw: unknown): boolean =>
 
 /** Names the mark that keeps an undo from an object. @param isRelease whether an earlier release would return */
 export const protectionOf = (raw: unknown, isRelease: boolean): string | null =>
-  isRelease && [raw, at(raw, 'spec', 'template')].some((each) => isMarked(marksOf(each).annotations, NO_ROLLBACK))
+  isRelease &&
+  [raw, at(raw, 'spec', 'template')].some((each) =>
+    isMarked(marksOf(each).annotations, NO_ROLLBACK),
+  )
     ? `the annotation \`${NO_ROLLBACK}\``
     : protectingMark(marksOf(raw));
 

@@ -12,7 +12,7 @@ import { isSameDeploy } from '../../../../../base/domain/diagnosis/deploy.ts';
 import { keyOf } from '../../../../../kubernetes/cache/changes/reach.ts';
 import { ARGO_HASH } from '../../../../../kubernetes/objects/argo-rollout.ts';
 import { controllerOf } from '../../../../../kubernetes/objects/pod-facts.ts';
-import { at, listAt, marksOf, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import { listAt, marksOf, textAt, textsAt } from '../../../../../kubernetes/objects/raw-json.ts';
 import { GIT_MANAGERS } from '../../../../../kubernetes/objects/replica-owner.ts';
 import { writeOf } from '../../../diagnose/release/undo.ts';
 import type { Intent, Precondition } from '../../../execute/action.ts';

@@ -10,7 +10,13 @@ import type { ApiRequest } from '../../../../../base/domain/cluster/cluster.ts';
 import { protectingMark } from '../../../../../base/domain/cluster/marks.ts';
 import { parseJson } from '../../../../../base/domain/runtime/json.ts';
 import { controllerOf } from '../../../../../kubernetes/objects/pod-facts.ts';
-import { at, countAt, listAt, marksOf, textAt } from '../../../../../kubernetes/objects/raw-json.ts';
+import {
+  at,
+  countAt,
+  listAt,
+  marksOf,
+  textAt,
+} from '../../../../../kubernetes/objects/raw-json.ts';
 import type { Place } from '../../../../gather/reads.ts';
 import { planRollback, type RollbackPlan } from '../../../diagnose/release/revisions.ts';
 import type {
@@ -54,7 +60,8 @@ export const holderBlocked = (
   const opening = `gets its template from Deployment ${textAt(metadata, 'name')}`;
   if (textAt(raw, 'status', 'workloadObservedGeneration') !== String(at(metadata, 'generation')))
     return `${opening}, and has not seen its last change yet`;
-  if (protectingMark(marksOf(holder)) !== null) return `${opening}, which is protected: revert the template yourself`;
+  if (protectingMark(marksOf(holder)) !== null)
+    return `${opening}, which is protected: revert the template yourself`;
   const owner = controllerOf(holder);
   if (owner !== null)
     return `${opening}, which ${owner.kind} ${owner.name} controls: revert the release there`;
