@@ -84,6 +84,7 @@ describe('the chart', () => {
   it.each([
     ['revert.enabled=true', []],
     ['offerFixes=true', ['horizontalpodautoscalers', 'httproutes', 'ingresses']],
+    ['offerFixes=true,revert.offerRoutes=false', []],
     ['offerFixes=true,revert.kinds={Service}', []],
     ['revert.enabled=true,revert.kinds={Ingress}', ['ingresses']],
   ])('with %s lets `revert` write these routes and autoscalers: %j', async (values, expected) => {

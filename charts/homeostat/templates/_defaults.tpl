@@ -13,7 +13,7 @@
 {{- $_ := set $values.revert "enabled" true -}}
 {{- /* A list that the user has chosen stays as it is. */ -}}
 {{- $usual := list "ConfigMap" "Service" "Deployment" "StatefulSet" -}}
-{{- if eq (toJson $values.revert.kinds) (toJson $usual) -}}
+{{- if and $values.revert.offerRoutes (eq (toJson $values.revert.kinds) (toJson $usual)) -}}
 {{- $_ := set $values.revert "kinds" (concat $usual (list "Ingress" "HTTPRoute" "HorizontalPodAutoscaler")) -}}
 {{- end -}}
 {{- end -}}
