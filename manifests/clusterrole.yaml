@@ -2,6 +2,56 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
+  name: homeostat-system-homeostat-proposer
+  labels:
+    app.kubernetes.io/name: homeostat
+    app.kubernetes.io/instance: homeostat
+    app.kubernetes.io/part-of: homeostat
+    app.kubernetes.io/version: "0.1.0"
+rules:
+  - apiGroups: [homeostat.dev]
+    resources: [healingproposals]
+    verbs: [create, get, list]
+  - apiGroups: [homeostat.dev]
+    resources: [healingactions, healingpolicies, incidents]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [namespaces, pods/log]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps, events, persistentvolumeclaims, pods, resourcequotas, services]
+    verbs: [get, list]
+  - apiGroups: [apps]
+    resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
+    verbs: [get, list]
+  - apiGroups: [argoproj.io]
+    resources: [rollouts]
+    verbs: [get, list]
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [get, list]
+  - apiGroups: [batch]
+    resources: [cronjobs, jobs]
+    verbs: [get, list]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get, list]
+  - apiGroups: [metrics.k8s.io]
+    resources: [pods]
+    verbs: [get, list]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses, networkpolicies]
+    verbs: [get, list]
+  - apiGroups: [traefik.io]
+    resources: [ingressroutes]
+    verbs: [get, list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
   name: homeostat-system-homeostat
   labels:
     app.kubernetes.io/name: homeostat
@@ -133,6 +183,14 @@ rules:
   # The observed state.
   - apiGroups: [homeostat.dev]
     resources: [healingpolicies/status]
+    verbs: [patch]
+  # What models propose. The operator creates one only for an answer of its own endpoint.
+  - apiGroups: [homeostat.dev]
+    resources: [healingproposals]
+    verbs: [list, watch, create, delete]
+  # What became of a proposal.
+  - apiGroups: [homeostat.dev]
+    resources: [healingproposals/status]
     verbs: [patch]
   # Watched by the control loop. One for each detected problem. Finished ones are deleted when they expire.
   - apiGroups: [homeostat.dev]
@@ -279,15 +337,15 @@ rules:
   - apiGroups: [admissionregistration.k8s.io]
     resources: [mutatingwebhookconfigurations]
     verbs: [list]
-  # Approvals and waivers count only if the admission policies verify their author.
+  # Approvals, waivers and proposals count only if the admission policies verify their author.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies]
-    resourceNames: [homeostat-system-homeostat-approvals, homeostat-system-homeostat-approvals-waivers]
+    resourceNames: [homeostat-system-homeostat-approvals, homeostat-system-homeostat-approvals-waivers, homeostat-system-homeostat-approvals-proposals]
     verbs: [get]
-  # Approvals and waivers count only if the admission policies verify their author.
+  # Approvals, waivers and proposals count only if the admission policies verify their author.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicybindings]
-    resourceNames: [homeostat-system-homeostat-approvals, homeostat-system-homeostat-approvals-waivers]
+    resourceNames: [homeostat-system-homeostat-approvals, homeostat-system-homeostat-approvals-waivers, homeostat-system-homeostat-approvals-proposals]
     verbs: [get]
   # Faults of the platform.
   - apiGroups: [admissionregistration.k8s.io]
@@ -331,6 +389,7 @@ rules:
       - healingactions
       - healingapprovals
       - healingpolicies
+      - healingproposals
       - incidents
       - invariantspecs
       - quorumgroups

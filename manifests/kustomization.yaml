@@ -7,6 +7,7 @@ resources:
   - crds/healingactions.homeostat.dev.yaml
   - crds/healingapprovals.homeostat.dev.yaml
   - crds/healingpolicies.homeostat.dev.yaml
+  - crds/healingproposals.homeostat.dev.yaml
   - crds/incidents.homeostat.dev.yaml
   - crds/invariantspecs.homeostat.dev.yaml
   - crds/quorumgroups.homeostat.dev.yaml

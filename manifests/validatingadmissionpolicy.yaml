@@ -92,6 +92,39 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
+  name: homeostat-system-homeostat-approvals-proposals
+  labels:
+    app.kubernetes.io/name: homeostat
+    app.kubernetes.io/instance: homeostat
+    app.kubernetes.io/part-of: homeostat
+    app.kubernetes.io/version: "0.1.0"
+spec:
+  # Generated from src/control/change/approval/admission-policy.ts by `npm run gen`; do not edit, nor change what is
+  # installed: no approval counts when anything differs.
+  failurePolicy: Fail
+  matchConstraints:
+    matchPolicy: Equivalent
+    namespaceSelector: {}
+    objectSelector: {}
+    resourceRules:
+      - apiGroups:
+          - homeostat.dev
+        apiVersions:
+          - "*"
+        operations:
+          - CREATE
+          - UPDATE
+        resources:
+          - healingproposals
+        scope: "*"
+  validations:
+    - expression: (request.operation == 'UPDATE' && object.spec == oldObject.spec) || object.spec.proposer == request.userInfo.username
+      messageExpression: "'spec.proposer must be your own name: ' + request.userInfo.username"
+      reason: Forbidden
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
   name: homeostat-system-homeostat
   labels:
     app.kubernetes.io/name: homeostat

@@ -11,6 +11,7 @@ import { MAX_TOGETHER } from '../base/domain/evidence/deadlock.ts';
 import { namesOf, RESULT_REASONS } from '../base/domain/reasons/actions.ts';
 import { approvalCaseSchema } from './approval-case.ts';
 import { type Choosable, choiceFields, exactlyOne } from './choice.ts';
+import { proposalRefSchema } from './healing-proposal.ts';
 import { imagesSchema, newImageSchema } from './new-image.ts';
 import { policyRefSchema } from './policy-ref.ts';
 import { reachedLimitSchema } from './reached-limit.ts';
@@ -186,6 +187,7 @@ const specFields = {
       'What the operator could not check and an approver should. If set, approval is required even in Auto mode.',
     ),
   approvalCase: approvalCaseSchema.optional(),
+  proposal: proposalRefSchema.optional(),
   cause: z
     .object({
       type: z.string().max(63).describe('The suspected cause.'),

@@ -6,15 +6,7 @@
 
 import { z } from 'zod';
 import { atomicList, immutable } from './rule.ts';
-import {
-  conditionsSchema,
-  type ObjectMeta,
-  objectNameSchema,
-  observedGenerationSchema,
-  sentence,
-  timeSchema,
-  uidSchema,
-} from './scalars.ts';
+import { type ObjectMeta, objectNameSchema, sentence, timeSchema, uidSchema } from './scalars.ts';
 
 export const PROPOSALS = {
   group: 'homeostat.dev',
@@ -31,10 +23,10 @@ export const PROPOSAL_LIMITS = {
   source: 128,
   object: 320,
   entry: 400,
+  notes: 3,
 } as const;
 const MAX = PROPOSAL_LIMITS;
 
-/** The fields that a HealingAction repeats. */
 const claimFields = {
   proposer: z
     .string()
@@ -95,21 +87,26 @@ export const healingProposalSpecSchema = immutable(
 
 export type HealingProposalSpec = z.output<typeof healingProposalSpecSchema>;
 
-/** Schema of `HealingAction.status.proposal` and of the rows of `Incident.status.proposals`. */
+/** A proposal as `Incident.status.proposals` repeats it. */
 export const modelNoteSchema = z.object({
   name: objectNameSchema.describe('Name of the HealingProposal.'),
   entry: z.string().max(MAX.entry).describe('ID of the chosen entry of the menu.'),
+  action: objectNameSchema.optional().describe('Its HealingAction, once it is accepted.'),
   ...claimFields,
   proposer: z.string().max(253).describe('The user who created the HealingProposal.'),
+  cause: z.string().max(MAX.object).optional().describe('The workload that the model blames.'),
 });
+
+/** `HealingAction.spec.proposal`. */
+export const proposalRefSchema = modelNoteSchema
+  .pick({ name: true, proposer: true })
+  .describe(
+    'Set if a model has chosen the action. It then always asks, and its proposer cannot approve it.',
+  );
 
 export type ModelNote = z.output<typeof modelNoteSchema>;
 
 export const healingProposalStatusSchema = z.object({
-  observedGeneration: observedGenerationSchema,
-  conditions: conditionsSchema
-    .optional()
-    .describe('`Ready` if it was accepted or noted, `Stalled` if it was refused.'),
   result: z
     .enum(['Waiting', 'Accepted', 'Noted', 'Refused'])
     .describe(

@@ -9,6 +9,7 @@ import { MAX_FAULT_KEY } from '../base/domain/diagnosis/open-fault.ts';
 import { UNAVAILABLE } from '../base/domain/evidence/outage.ts';
 import type { IncidentReason } from '../base/domain/reasons/status.ts';
 import { workloadRefSchema } from './healing-action.ts';
+import { modelNoteSchema, PROPOSAL_LIMITS } from './healing-proposal.ts';
 import { incidentAlertsSchema } from './incident-alerts.ts';
 import { incidentChangesFields } from './incident-changes.ts';
 import { incidentConcurrencySchema } from './incident-concurrency.ts';
@@ -442,6 +443,9 @@ export const incidentStatusSchema = z.object({
   actions: atomicList(objectNameSchema, { max: MAX_ACTIONS })
     .optional()
     .describe('The newest HealingActions created for this Incident.'),
+  proposals: atomicList(modelNoteSchema, { max: PROPOSAL_LIMITS.notes })
+    .optional()
+    .describe('What models have proposed, the open and newest first. None of it is confirmed.'),
   ...runbookFields,
   platform: incidentPlatformSchema.optional(),
   quorum: incidentQuorumSchema.optional(),

@@ -15,6 +15,7 @@ import {
   type PolicyChoices,
   policySpecSchema,
 } from './healing-policy.ts';
+import { healingProposalSpecSchema, healingProposalStatusSchema } from './healing-proposal.ts';
 import { anyIncidentSpecSchema, incidentStatusSchema } from './incident.ts';
 import { invariantSpecSchema, invariantStatusSchema } from './invariant-spec.ts';
 import { quorumGroupSpecSchema, quorumGroupStatusSchema } from './quorum-group.ts';
@@ -52,6 +53,13 @@ export interface Kind {
   /** Fields that a field selector may name, at most 8. */
   readonly selectable: readonly string[];
 }
+
+const column = (
+  name: string,
+  type: PrinterColumn['type'],
+  jsonPath: string,
+  description: string,
+): PrinterColumn => ({ name, type, jsonPath, description });
 
 const AGE: PrinterColumn = {
   name: 'Age',
@@ -173,24 +181,9 @@ const healingAction = ({ actions }: PolicyChoices): Kind => ({
   spec: actionRecordSchema(actions).describe('The planned action and its cause. Immutable.'),
   status: healingActionStatusSchema.describe('Progress of the action.'),
   columns: [
-    {
-      name: 'Policy',
-      type: 'string',
-      jsonPath: '.spec.policyRef.name',
-      description: 'The policy that proposed the action.',
-    },
-    {
-      name: 'Step',
-      type: 'string',
-      jsonPath: '.spec.step.name',
-      description: 'The step of the policy.',
-    },
-    {
-      name: 'Target',
-      type: 'string',
-      jsonPath: '.spec.target.name',
-      description: 'The object acted on.',
-    },
+    column('Policy', 'string', '.spec.policyRef.name', 'The policy that proposed the action.'),
+    column('Step', 'string', '.spec.step.name', 'The step of the policy.'),
+    column('Target', 'string', '.spec.target.name', 'The object acted on.'),
     {
       name: 'Mode',
       type: 'string',
@@ -198,18 +191,8 @@ const healingAction = ({ actions }: PolicyChoices): Kind => ({
       description:
         'Mode of this action, not of its policy. Approve under a policy in Auto: its step asks, or `spec.approvalReason` says why.',
     },
-    {
-      name: 'Phase',
-      type: 'string',
-      jsonPath: '.status.phase',
-      description: 'Progress of the action.',
-    },
-    {
-      name: 'Reason',
-      type: 'string',
-      jsonPath: '.status.reason',
-      description: 'Reason for the outcome.',
-    },
+    column('Phase', 'string', '.status.phase', 'Progress of the action.'),
+    column('Reason', 'string', '.status.reason', 'Reason for the outcome.'),
     {
       name: 'Message',
       type: 'string',
@@ -234,25 +217,10 @@ const healingApproval: Kind = {
   spec: healingApprovalSpecSchema.describe('The decision and the approver. Immutable.'),
   status: healingApprovalStatusSchema.partial().describe('Whether the approval took effect.'),
   columns: [
-    {
-      name: 'Action',
-      type: 'string',
-      jsonPath: '.spec.actionRef.name',
-      description: 'The action to approve or reject.',
-    },
-    {
-      name: 'Decision',
-      type: 'string',
-      jsonPath: '.spec.decision',
-      description: 'The decision.',
-    },
-    { name: 'Approver', type: 'string', jsonPath: '.spec.approver', description: 'The approver.' },
-    {
-      name: 'Result',
-      type: 'string',
-      jsonPath: '.status.result',
-      description: 'Whether the approval was counted.',
-    },
+    column('Action', 'string', '.spec.actionRef.name', 'The action to approve or reject.'),
+    column('Decision', 'string', '.spec.decision', 'The decision.'),
+    column('Approver', 'string', '.spec.approver', 'The approver.'),
+    column('Result', 'string', '.status.result', 'Whether the approval was counted.'),
     {
       name: 'Message',
       type: 'string',
@@ -263,6 +231,28 @@ const healingApproval: Kind = {
     AGE,
   ],
   selectable: ['.spec.actionRef.name'],
+};
+
+const healingProposal: Kind = {
+  kind: 'HealingProposal',
+  plural: 'healingproposals',
+  singular: 'healingproposal',
+  shortName: 'hprop',
+  scope: 'Namespaced',
+  description:
+    "HealingProposal is a model's choice from the menu in the case file of an Incident. If it passes every guard, it becomes a HealingAction that always asks for approval.",
+  spec: healingProposalSpecSchema.describe('The choice, its reasons and the proposer. Immutable.'),
+  status: healingProposalStatusSchema.describe('What became of the proposal.'),
+  columns: [
+    column('Incident', 'string', '.spec.incidentRef.name', 'The Incident of the case file.'),
+    column('Entry', 'string', '.spec.entry', 'The chosen entry of the menu.'),
+    column('Result', 'string', '.status.result', 'Whether the proposal was accepted.'),
+    column('Verdict', 'string', '.status.verdict', 'How its HealingAction has ended.'),
+    column('Reason', 'string', '.status.reason', 'Reason for the result or the verdict.'),
+    { ...column('Message', 'string', '.status.message', 'Explanation.'), priority: 1 },
+    AGE,
+  ],
+  selectable: ['.spec.incidentRef.name'],
 };
 
 const incident: Kind = {
@@ -276,31 +266,16 @@ const incident: Kind = {
   spec: anyIncidentSpecSchema.describe('What the Incident is about. Immutable.'),
   status: incidentStatusSchema.describe('The evidence, diagnosis and outcome.'),
   columns: [
-    {
-      name: 'Workload',
-      type: 'string',
-      jsonPath: '.spec.subject.workload.name',
-      description: 'The affected workload.',
-    },
-    {
-      name: 'Pod',
-      type: 'string',
-      jsonPath: '.spec.subject.pod.name',
-      description: 'The affected pod.',
-    },
-    {
-      name: 'Cause',
-      type: 'string',
-      jsonPath: '.status.cause.type',
-      description: 'The suspected cause.',
-    },
+    column('Workload', 'string', '.spec.subject.workload.name', 'The affected workload.'),
+    column('Pod', 'string', '.spec.subject.pod.name', 'The affected pod.'),
+    column('Cause', 'string', '.status.cause.type', 'The suspected cause.'),
     {
       name: 'State',
       type: 'string',
       jsonPath: '.status.state',
       description: 'Whether the problem is open, being fixed, escalated or resolved.',
     },
-    { name: 'Reason', type: 'string', jsonPath: '.status.reason', description: 'Why.' },
+    column('Reason', 'string', '.status.reason', 'Why.'),
     {
       name: 'Message',
       type: 'string',
@@ -366,13 +341,6 @@ const invariantSpec = ({ invariants }: Choices): Kind => ({
   ],
   selectable: ['.spec.enforcement'],
 });
-
-const column = (
-  name: string,
-  type: PrinterColumn['type'],
-  jsonPath: string,
-  description: string,
-): PrinterColumn => ({ name, type, jsonPath, description });
 
 const quorumGroup: Kind = {
   kind: 'QuorumGroup',
@@ -475,6 +443,7 @@ export const kinds = (choices: Choices): readonly Kind[] => [
   healingAction(choices),
   healingApproval,
   healingPolicy(choices),
+  healingProposal,
   incident,
   invariantSpec(choices),
   quorumGroup,

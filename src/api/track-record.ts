@@ -56,7 +56,10 @@ export type Entry<K extends string> = Totals<K>['recent'][number];
 export const trackRecordSpecSchema = z.object({});
 
 export const trackRecordStatusSchema = z.object({
-  remedies: totalsSchema(REMEDY_COUNTERS, 'policy, followed by the step if that is a rule')
+  remedies: totalsSchema(
+    REMEDY_COUNTERS,
+    'policy, followed by the step if that is a rule, or by `Proposals` for what models have chosen',
+  )
     .optional()
     .describe('What came of the HealingActions.'),
   incidents: totalsSchema(INCIDENT_COUNTERS, 'workload')

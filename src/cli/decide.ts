@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Approves or rejects one request, in the name of the caller. */
+import type { ModelNote } from '../api/healing-proposal.ts';
 import { systemClock } from '../base/instrumentation/system-clock.ts';
+import { modelNoteText } from '../control/incidents/text/model-note.ts';
 import { collectionPath, type KubeObject } from '../kubernetes/client/resource.ts';
 import {
   type ApprovalRequest,
@@ -134,6 +136,21 @@ const stepsOf = (record: KubeObject): readonly string[] =>
     ? listAt(record, 'status', 'repair', 'steps').map((step) => textAt(step, 'text'))
     : [];
 
+/** The note of the model that has chosen an action. An approver need not be allowed to read the Incident. */
+const notesOn = async (
+  cluster: Cluster,
+  { record, request }: Found,
+): Promise<readonly ModelNote[]> => {
+  if (request.proposer === undefined) return [];
+  const place = {
+    namespace: request.namespace,
+    name: textAt(record, 'spec', 'incidentRef', 'name'),
+  };
+  const incident = await cluster.get(KINDS.incidents, place).catch(() => null);
+  const notes = listAt(incident, 'status', 'proposals') as readonly ModelNote[];
+  return notes.filter(({ name }) => name === textAt(record, 'spec', 'proposal', 'name'));
+};
+
 /** Creates the HealingApproval, and reports what it decides and whether it counted. */
 export const decide = async (asked: Asked, decision: Decision): Promise<Answer> => {
   const cluster = await asked.cluster();
@@ -146,6 +163,7 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   }
   const { kind, name, namespace, id, what } = request;
   const approver = await whoAmI(cluster);
+  const notes = await notesOn(cluster, { record, request });
   const { reason } = asked.options;
   // It names the request also when the user did not: the operator refuses it if another one is pending by then.
   const created = (await cluster.request({
@@ -179,6 +197,10 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
     print: (page) => {
       page.beside(0, [], `Request ${id} of ${kind}/${name}: ${what}`);
       for (const step of stepsOf(record)) page.beside(4, ['  - '], step);
+      for (const { lead, quotes } of notes.map(modelNoteText)) {
+        page.beside(0, [], { warn: lead });
+        for (const quote of quotes) page.beside(2, [], quote);
+      }
       page.beside(0, [], told[result] ?? said);
     },
     code: result === 'Counted' ? EXIT.fine : EXIT.finding,

@@ -18,6 +18,7 @@ const admission = (resource: string, kind: string): ResourceType =>
 export const KINDS = {
   actions: own('healingactions', 'HealingAction'),
   approvals: own('healingapprovals', 'HealingApproval'),
+  proposals: own('healingproposals', 'HealingProposal'),
   policies: own('healingpolicies', 'HealingPolicy'),
   clusterPolicies: own('clusterhealingpolicies', 'ClusterHealingPolicy', false),
   invariants: own('invariantspecs', 'InvariantSpec'),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Everything of one process that speaks to the API server, put together once. */
 
+import { PROPOSALS } from '../api/healing-proposal.ts';
 import { GROUPS } from '../api/quorum-group.ts';
 import { VERDICTS } from '../api/release-verdict.ts';
 import { HOLDS } from '../api/replica-hold.ts';
@@ -55,6 +56,7 @@ import { isForRevert, rbac } from './rbac.ts';
 const TOLD_ELSEWHERE: ReadonlySet<string> = new Set([
   CLUSTER_POLICIES.resource,
   APPROVALS.resource,
+  PROPOSALS.resource,
   APPLICATION_SETS.resource,
   HOLDS.resource,
   ...SCALERS.map(({ place }) => place.resource),

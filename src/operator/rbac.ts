@@ -8,13 +8,18 @@
  */
 
 import { BOUND_KINDS } from '../api/binding.ts';
+import { PROPOSALS } from '../api/healing-proposal.ts';
 import { GROUPS } from '../api/quorum-group.ts';
 import { VERDICTS } from '../api/release-verdict.ts';
 import { HOLDS } from '../api/replica-hold.ts';
 import { TRACK_RECORDS } from '../api/track-record.ts';
 import { claimsName } from '../base/domain/cluster/shards.ts';
 import { isHealable, OPTIONAL_KINDS } from '../base/domain/cluster/workload-kinds.ts';
-import { admissionPlace, permissionPolicies } from '../control/change/approval/admission-policy.ts';
+import {
+  admissionPlace,
+  permissionPolicies,
+  proposerPolicy,
+} from '../control/change/approval/admission-policy.ts';
 import { waiverPolicy } from '../control/change/approval/waiver-policy.ts';
 import { GITOPS_KINDS } from '../control/gitops/application.ts';
 import { actions } from '../control/healing/actions/index.ts';
@@ -109,6 +114,21 @@ const totals: readonly Grant[] = [
   },
 ];
 
+const proposals: readonly Grant[] = [
+  {
+    apiGroups: OWN,
+    resources: [PROPOSALS.resource],
+    verbs: ['list', 'watch', 'create', 'delete'],
+    why: 'What models propose. The operator creates one only for an answer of its own endpoint.',
+  },
+  {
+    apiGroups: OWN,
+    resources: [`${PROPOSALS.resource}/status`],
+    verbs: ['patch'],
+    why: 'What became of a proposal.',
+  },
+];
+
 const gitops: readonly Grant[] = Object.values(GITOPS_KINDS).map(({ group, resource }) => ({
   apiGroups: [group],
   resources: [resource],
@@ -121,6 +141,7 @@ const watched: readonly Grant[] = [
   ...watches(true),
   ...platform(true),
   ...scaling,
+  ...proposals,
   ...gitops,
   {
     apiGroups: [VERTICAL_AUTOSCALERS.group],
@@ -302,9 +323,10 @@ const cluster: readonly Grant[] = [
     resourceNames: [
       admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME).name,
       waiverPolicy(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME)).place.name,
+      proposerPolicy(admissionPlace(OPERATOR_NAMESPACE, LEASE_NAME)).place.name,
     ],
     verbs: ['get'],
-    why: 'Approvals and waivers count only if the admission policies verify their author.',
+    why: 'Approvals, waivers and proposals count only if the admission policies verify their author.',
   },
   {
     apiGroups: [''],

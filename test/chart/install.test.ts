@@ -247,6 +247,7 @@ describe('helm', () => {
       'healingactions',
       'healingapprovals',
       'healingpolicies',
+      'healingproposals',
       'incidents',
       'invariantspecs',
       'quorumgroups',

@@ -109,9 +109,15 @@ describe('the chart', () => {
       watchStores: true,
       readPodLogs: false,
     });
-    expect(JSON.stringify(all.filter(({ kind }) => kind === 'ClusterRole'))).not.toContain(
-      'pods/log',
+    const readingLogs = all.filter(
+      (each) => each.kind === 'ClusterRole' && JSON.stringify(each).includes('pods/log'),
     );
+    // The role for agents, which nothing binds or aggregates.
+    expect(readingLogs.map(({ metadata }) => metadata.name)).toEqual([
+      'homeostat-system-homeostat-proposer',
+    ]);
+    expect(JSON.stringify(all).match(/-proposer"/g)).toHaveLength(1);
+    expect(JSON.stringify(readingLogs)).not.toContain('aggregate');
   });
 
   it.each([
@@ -323,6 +329,7 @@ describe('the chart', () => {
       'healingactions.homeostat.dev',
       'healingapprovals.homeostat.dev',
       'healingpolicies.homeostat.dev',
+      'healingproposals.homeostat.dev',
       'incidents.homeostat.dev',
       'invariantspecs.homeostat.dev',
       'quorumgroups.homeostat.dev',

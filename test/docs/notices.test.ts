@@ -48,6 +48,7 @@ describe('the pages about notifications', () => {
       link: true,
       logged: true,
       oomKills: true,
+      proposal: true,
       outcome: true,
       outcomeDoubt: true,
       runbookLink: true,

@@ -7,6 +7,7 @@ import {
   admissionSpecs,
   PROPAGATION_MS,
   permissionPolicies,
+  proposerPolicy,
 } from '../../src/control/change/approval/admission-policy.ts';
 import { waiverPolicy } from '../../src/control/change/approval/waiver-policy.ts';
 import type { ExecutionPorts } from '../../src/control/healing/execute/executor-ports.ts';
@@ -41,6 +42,12 @@ export const installWaivers = (server: ModelApiServer): void => {
     const createdMs = Date.parse(metadata.creationTimestamp) - PROPAGATION_MS;
     Object.assign(metadata, { creationTimestamp: new Date(createdMs).toISOString() });
   }
+};
+
+export const installProposers = (server: ModelApiServer): void => {
+  const { place, specs } = proposerPolicy(PLACE);
+  server.put(ADMISSION, { metadata: { name: place.name }, spec: specs.policy });
+  server.put(BINDINGS, { metadata: { name: place.name }, spec: specs.binding });
 };
 
 export const SECRETS = { group: '', resource: 'secrets' } as const;

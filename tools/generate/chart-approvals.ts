@@ -4,6 +4,7 @@ import {
   admissionPlace,
   admissionSpecs,
   permissionPolicies,
+  proposerPolicy,
 } from '../../src/control/change/approval/admission-policy.ts';
 import { waiverPolicy } from '../../src/control/change/approval/waiver-policy.ts';
 import { LEASE_NAME, OPERATOR_NAMESPACE } from '../../src/operator/rbac.ts';
@@ -26,6 +27,8 @@ export const chartApprovals: Generator = {
     return new Map([
       ['approvals-binding-spec.yaml', specYaml(binding)],
       ['approvals-policy-spec.yaml', specYaml(policy)],
+      ['proposals-binding-spec.yaml', specYaml(proposerPolicy(place).specs.binding)],
+      ['proposals-policy-spec.yaml', specYaml(proposerPolicy(place).specs.policy)],
       ['revert-binding-spec.yaml', specYaml(first.specs.binding)],
       ['revert-policy-spec.yaml', specYaml(first.specs.policy)],
       ['revert-more-binding-spec.yaml', specYaml(more.specs.binding)],

@@ -11,15 +11,15 @@
 - apiGroups: [admissionregistration.k8s.io]
   resources: [mutatingwebhookconfigurations]
   verbs: [list]
-# Approvals and waivers count only if the admission policies verify their author.
+# Approvals, waivers and proposals count only if the admission policies verify their author.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicies]
-  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals, OPERATOR_NAMESPACE-LEASE_NAME-approvals-waivers]
+  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals, OPERATOR_NAMESPACE-LEASE_NAME-approvals-waivers, OPERATOR_NAMESPACE-LEASE_NAME-approvals-proposals]
   verbs: [get]
-# Approvals and waivers count only if the admission policies verify their author.
+# Approvals, waivers and proposals count only if the admission policies verify their author.
 - apiGroups: [admissionregistration.k8s.io]
   resources: [validatingadmissionpolicybindings]
-  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals, OPERATOR_NAMESPACE-LEASE_NAME-approvals-waivers]
+  resourceNames: [OPERATOR_NAMESPACE-LEASE_NAME-approvals, OPERATOR_NAMESPACE-LEASE_NAME-approvals-waivers, OPERATOR_NAMESPACE-LEASE_NAME-approvals-proposals]
   verbs: [get]
 # Faults of the platform.
 - apiGroups: [admissionregistration.k8s.io]

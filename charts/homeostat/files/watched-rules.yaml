@@ -123,6 +123,14 @@
 - apiGroups: [homeostat.dev]
   resources: [healingpolicies/status]
   verbs: [patch]
+# What models propose. The operator creates one only for an answer of its own endpoint.
+- apiGroups: [homeostat.dev]
+  resources: [healingproposals]
+  verbs: [list, watch, create, delete]
+# What became of a proposal.
+- apiGroups: [homeostat.dev]
+  resources: [healingproposals/status]
+  verbs: [patch]
 # Watched by the control loop. One for each detected problem. Finished ones are deleted when they expire.
 - apiGroups: [homeostat.dev]
   resources: [incidents]

@@ -38,3 +38,20 @@ metadata:
   {{- end }}
 spec:
   {{- include "homeostat.named" (dict "text" (.Files.Get "files/waivers-binding-spec.yaml") "root" .) | nindent 2 }}
+{{- /* Proves who made a proposal, so that they cannot approve it; without it, every proposal is refused. */}}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ $name }}-proposals
+  labels: {{- include "homeostat.labels" . | nindent 4 }}
+spec:
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/proposals-policy-spec.yaml") "root" .) | nindent 2 }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ $name }}-proposals
+  labels: {{- include "homeostat.labels" . | nindent 4 }}
+spec:
+  {{- include "homeostat.named" (dict "text" (.Files.Get "files/proposals-binding-spec.yaml") "root" .) | nindent 2 }}

@@ -20,6 +20,7 @@ rules:
       - healingactions
       - healingapprovals
       - healingpolicies
+      - healingproposals
       - incidents
       - invariantspecs
       - quorumgroups

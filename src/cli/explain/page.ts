@@ -11,6 +11,7 @@ import { checkLines, suspectsOf } from '../../control/incidents/text/diagnosis.t
 import type { IncidentFacts } from '../../control/incidents/text/facts.ts';
 import { furtherEvidence, saidOfFindings } from '../../control/incidents/text/further-evidence.ts';
 import { observationsOf } from '../../control/incidents/text/investigation.ts';
+import { modelNoteText } from '../../control/incidents/text/model-note.ts';
 import { stateText } from '../../control/incidents/text/response.ts';
 import { summaryOf } from '../../control/incidents/text/summary.ts';
 import { timelineOf } from '../../control/incidents/text/timeline.ts';
@@ -117,6 +118,8 @@ export const printIncident = (
     section(page, 'Symptoms', symptomLines(diagnosis));
     section(page, 'Checks', quorum === undefined ? checkLines(diagnosis) : []);
   }
+  for (const { lead, quotes } of (status.proposals ?? []).map(modelNoteText))
+    section(page, 'Proposal', [{ warn: lead }, ...quotes]);
   const checked = observationsOf(status.investigation);
   if (checked.length > 0) page.line();
   printObservations(page, { strong: 'Checked' }, checked, MARGIN);

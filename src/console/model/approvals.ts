@@ -9,6 +9,12 @@ export interface RequestId extends ObjectId {
   readonly id: string;
 }
 
+/** What a model has proposed. Its `quotes` are untrusted, and are shown as plain text. */
+export interface ProposalView {
+  readonly lead: string;
+  readonly quotes: readonly string[];
+}
+
 /** A pending approval request in a list. */
 export interface ApprovalRow {
   readonly request: RequestId;
@@ -62,6 +68,8 @@ export interface ApprovalDetail extends ApprovalRow {
   readonly predictions: readonly string[];
   /** What to check first, what cannot be undone, and what else blocks the action. */
   readonly warnings: readonly string[];
+  /** Those of its Incident, whichever fix they have chosen. */
+  readonly proposals?: readonly ProposalView[] | undefined;
   /** To approve or reject it. */
   readonly permission: Permission;
   /** Approves it from a shell. */

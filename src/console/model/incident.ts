@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ManualFix } from '../../base/domain/actions/revert.ts';
-import type { ApprovalDetail, ChangedField, RequestOutcome } from './approvals.ts';
+import type { ApprovalDetail, ChangedField, ProposalView, RequestOutcome } from './approvals.ts';
 import type { FindingView, TraceLink } from './finding.ts';
 import type { Badge, IncidentRow, ObjectId, Part, ViewBase, WorkloadId } from './parts.ts';
 import type { Plot } from './plot.ts';
@@ -181,6 +181,7 @@ export interface IncidentView extends ViewBase {
   readonly extras?: {
     readonly log?: string | undefined;
     readonly investigation?: InvestigationView | undefined;
+    readonly proposals?: readonly ProposalView[] | undefined;
     readonly fix?: FixView | undefined;
     /** The cause is a deploy, of which the diagnosis names only a part. */
     readonly isWholeDeploy: boolean;

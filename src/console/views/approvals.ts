@@ -11,6 +11,7 @@ import { impactLevelOf } from '../../control/incidents/impact-level.ts';
 import { dueMs, hasDeadline, urgencyText } from '../../control/incidents/text/action.ts';
 import { observedText } from '../../control/incidents/text/exhaustion.ts';
 import { factsOf, isLeak } from '../../control/incidents/text/facts.ts';
+import { modelNoteText } from '../../control/incidents/text/model-note.ts';
 import { effectOf, warningsOf } from '../../control/incidents/text/request.ts';
 import { shortFormOf } from '../../control/incidents/text/short-form.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
@@ -217,7 +218,13 @@ export const pendingRequests = (
       // A QuorumGroup names no Incident, and must not wait behind the others.
       const isFirst = kind === 'quorumgroup' || hasDeadline(request, reading);
       const level = incident ? impactLevelOf(incident, reading.nowMs) : 'None';
-      return { pending, atMs: dueMs(request), isFirst, level };
+      const proposals = incident?.status?.proposals?.map(modelNoteText);
+      return {
+        pending: { ...pending, ...(proposals && { proposals }) },
+        atMs: dueMs(request),
+        isFirst,
+        level,
+      };
     });
   return [
     ...of('healingaction', objects.actions, (each) =>

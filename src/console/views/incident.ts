@@ -23,6 +23,7 @@ import { factsOf, isOpenedByTrigger, placeOf } from '../../control/incidents/tex
 import { furtherEvidence } from '../../control/incidents/text/further-evidence.ts';
 import { mainLogLine } from '../../control/incidents/text/investigation.ts';
 import { logLineOf } from '../../control/incidents/text/log-line.ts';
+import { modelNoteText } from '../../control/incidents/text/model-note.ts';
 import { summaryOf } from '../../control/incidents/text/summary.ts';
 import { isWholeDeploy } from '../../control/incidents/text/suspect.ts';
 import type { Reading } from '../../control/incidents/text/time.ts';
@@ -257,6 +258,7 @@ export const incidentDetail = (facts: IncidentFacts, settings: ConsoleSettings):
 export const extrasOf = ({ spec, status }: AnyIncident): NonNullable<IncidentView['extras']> => ({
   log: logLineOf(status) ?? mainLogLine(status?.investigation, spec.subject.workload),
   investigation: investigationView(status),
+  proposals: status?.proposals?.map(modelNoteText),
   isWholeDeploy: status !== undefined && isWholeDeploy(status),
   victims: status?.platform?.workloads.filter(({ role }) => role !== 'Backend') ?? [],
 });

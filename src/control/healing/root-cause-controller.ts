@@ -27,6 +27,7 @@ import { type DiagnosisParts, DiagnosisPass, type Grouping } from './diagnose/pa
 import { arePodsComing } from './execute/shared/pod-start.ts';
 import { Submissions } from './execute/submissions.ts';
 import { DuePlans } from './plan/due-plans.ts';
+import type { AfterLadder } from './plan/model-requests.ts';
 import { type Policies, Proposals } from './plan/proposals.ts';
 import { runKey } from './plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from './ports.ts';
@@ -36,7 +37,7 @@ import { decisionOnSymptom } from './report/symptom-decision.ts';
 
 const INTERVAL_MS = 1_000;
 
-type Parts = HealingParts & Pick<DiagnosisParts, 'changes'>;
+type Parts = HealingParts & Pick<DiagnosisParts, 'changes'> & { afterLadder?: AfterLadder };
 
 export class RootCauseController {
   readonly #ports: HealingPorts;
@@ -185,18 +186,27 @@ export class RootCauseController {
       return this.#reporter.write(target, status);
     };
     const stored = await report(incident, diagnosed.assessment);
-    if (offer === undefined) return;
+    const afterLadder = async () => {
+      const fault = assessedCase && {
+        assessedCase,
+        inputs: () => this.#proposals.inputsFor(assessedCase, policies),
+      };
+      await this.#parts.afterLadder?.(stored ?? incident, fault, signal);
+    };
+    if (offer === undefined) return afterLadder();
 
     // Execute.
     const plans = this.#duePlans.afterWrite(incident, offer, stored !== null);
     const [plan, ...fallbacks] = plans;
-    if (plan === undefined) return;
+    if (plan === undefined) return afterLadder();
     const isRecorded = await this.#submissions.submit(offer.policy, plan, signal, fallbacks);
     this.#parts.refusals.noteOffer(incident.metadata.name, plans);
 
     // Report again, now with the action or with the refusal.
     const outcome = isRecorded ? this.#diagnosis.assessForAction(diagnosed) : diagnosed.assessment;
     await report(stored ?? incident, outcome);
+    // The watch does not show a new action yet, which a model may have chosen too.
+    if (!isRecorded) await afterLadder();
   }
 
   async #reportVictims(

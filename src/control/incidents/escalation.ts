@@ -10,7 +10,12 @@ import { isRefusalReason } from '../../base/domain/actions/verdict.ts';
 import { isAtLeast } from '../../base/domain/diagnosis/impact-level.ts';
 import { beganAtMs, type Evidence } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
-import { isAwaitingApproval, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
+import {
+  isAwaitingApproval,
+  isOpen,
+  isProposedRequest,
+  phaseOf,
+} from '../../kubernetes/objects/healing-action.ts';
 import { DELAY_DETECTORS } from './credit.ts';
 import { impactLevelOf } from './impact-level.ts';
 import { hasNotHelped } from './no-recovery.ts';
@@ -57,6 +62,8 @@ const isPromising = (
   { symptoms, nowMs, isStarting }: EscalationFacts,
 ): boolean => {
   const { approval, doneAt, actedAt = '' } = record.status ?? {};
+  // No model may hold back a page by asking for something.
+  if (isProposedRequest(record)) return false;
   if (isAwaitingApproval(record))
     return (
       approval?.approvedBy === undefined ||

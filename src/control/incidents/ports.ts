@@ -15,7 +15,7 @@ export interface IncidentObserver {
 export interface IncidentPorts {
   readonly clock: Pick<Clock, 'wallMs' | 'monoMs'>;
   readonly cluster: ClusterPort;
-  readonly state: Pick<ClusterState, 'actions' | 'podsOf'>;
+  readonly state: Pick<ClusterState, 'actions' | 'podsOf' | 'proposals'>;
   readonly events: EventSink;
   readonly log: Log;
   readonly observer?: IncidentObserver;

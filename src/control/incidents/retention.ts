@@ -166,6 +166,7 @@ export const deletion = (
   resource:
     | 'healingactions'
     | 'healingapprovals'
+    | 'healingproposals'
     | 'incidents'
     | 'quorumgroups'
     | 'releaseverdicts',

@@ -15,6 +15,7 @@ import { isSameStatus, writeStatus } from '../../kubernetes/client/write-status.
 import { at, textAt } from '../../kubernetes/objects/raw-json.ts';
 import { eventFor } from './events.ts';
 import { impactLevelsOf } from './impact-level.ts';
+import { modelNotesOf } from './model-notes.ts';
 import { type Detection, newIncident } from './new-incident.ts';
 import type { IncidentPorts } from './ports.ts';
 import { type IncidentReport, nextStatus } from './status.ts';
@@ -92,9 +93,12 @@ export class IncidentWriter {
     next: IncidentStatus,
   ): Promise<T | null> {
     const { cluster, clock, state } = this.#ports;
+    const { namespace } = incident.metadata;
+    const { proposals: _, ...own } = next;
+    const proposals = modelNotesOf({ ...incident, status: next }, state.proposals(namespace));
     const facts = factsOf(
-      { ...incident, status: next },
-      state.actions(incident.metadata.namespace),
+      { ...incident, status: { ...own, ...(proposals.length > 0 && { proposals }) } },
+      state.actions(namespace),
     );
     const status = withText(facts, clock.wallMs());
     if (isSameStatus(incident.status, status)) return incident;

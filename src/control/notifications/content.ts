@@ -11,6 +11,7 @@ import { isAwaitingApproval } from '../../kubernetes/objects/healing-action.ts';
 import { publicChangeText } from '../gitops/source-text.ts';
 import { factsOf, type IncidentFacts } from '../incidents/text/facts.ts';
 import { furtherEvidence } from '../incidents/text/further-evidence.ts';
+import { modelNoteText } from '../incidents/text/model-note.ts';
 import { shortFormOf } from '../incidents/text/short-form.ts';
 import { affectedIn } from './affected.ts';
 import { type DueMessage, severityIn } from './due.ts';
@@ -99,6 +100,21 @@ const detailsOf = (facts: IncidentFacts, questions: readonly ApprovalPrompt[], n
 
 const MAX_LOGGED = 2;
 
+/** A webhook or Alertmanager passes text on to services whose markup is not known, so no markup may be left. */
+const defused = (text: string): string =>
+  text
+    .replaceAll(/[<[{]/g, '(')
+    .replaceAll(/[>\]}]/g, ')')
+    .replaceAll(/[`*~|]|(?<![\p{L}\p{N}])_+|_+(?![\p{L}\p{N}])/gu, '')
+    .replaceAll('@', '(at)')
+    .replaceAll(/:(?=\S)|\.(?=\p{L}{2})/gu, '($&)');
+
+const proposalIn = ({ proposals: [first] = [] }: IncidentStatus, { quotesLogs }: Route) => {
+  if (first === undefined) return {};
+  const { lead, quotes } = modelNoteText(first);
+  return { proposal: { lead, ...(quotesLogs && { words: defused(quotes.join('; ')) }) } };
+};
+
 /** A log can hold customers' data, and clients can write into it. Its class is a word of our own. */
 const loggedIn = ({ investigation }: IncidentStatus, { quotesLogs }: Route) =>
   (investigation?.errors ?? [])
@@ -177,6 +193,7 @@ export const notificationOf = (
     ...(news === 'Asked' && questions.length > 0 && { doing: '' }),
     ...(affected.length > 0 && { affected }),
     ...(logged.length > 0 && { logged }),
+    ...proposalIn(status, route),
     pods: [...new Set(incidents.flatMap(podsOf))],
     incidents: incidents.map((each) => each.metadata.name),
     startedAtMs: sinceMs,

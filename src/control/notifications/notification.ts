@@ -102,6 +102,8 @@ export interface Notification {
     IncidentInvestigation['errors'][number],
     'workload' | 'history' | 'errorClass' | 'line'
   >[];
+  /** What a model has proposed. It may repeat a log, so only a receiver with `quoteLogs` gets its `words`. */
+  readonly proposal?: { readonly lead: string; readonly words?: string };
   /** Commands that belong to `todo`, except those in `questions`. */
   readonly commands: readonly string[];
   /** Evidence that the four lines do not have. */

@@ -136,6 +136,11 @@ const loggedLines = ({ logged = [] }: Notification): readonly string[] => [
   ),
 ];
 
+const proposalLines = ({ proposal }: Notification): readonly string[] => [
+  proposal?.lead ?? '',
+  proposal?.words ? `In the model's words: ${proposal.words}` : '',
+];
+
 const waitLine = ({ waitFor }: StoredFinding): string => {
   if (!waitFor?.edges.length) return '';
   const path = mainPathOf(waitFor);
@@ -236,7 +241,7 @@ export const linesOf = (notification: Notification): readonly Line[] => {
   const { news, summary, commands, isBack, incidents, namespace } = notification;
   const details = ['Resolved', 'Recovered', 'Decided'].includes(news)
     ? []
-    : [loggedLines, findingLines, evidenceLines, releaseLines];
+    : [proposalLines, loggedLines, findingLines, evidenceLines, releaseLines];
   const incident = incidents.at(-1);
   // These follow a message that had the error.
   const error = news === 'Recovered' || news === 'Decided' ? undefined : notification.error;

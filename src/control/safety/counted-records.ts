@@ -24,6 +24,10 @@ const yieldsTo = ({ trial, step }: Plan, record: ActionSummary): boolean =>
   trial === undefined &&
   (isUndo(step.action) || !isDisturbing(record));
 
+/** A request of Homeostat and that of a model do not wait for each other. The first to be admitted then counts. */
+export const standsBeside = ({ proposal }: Plan, { phase, isProposed }: ActionSummary): boolean =>
+  phase === 'AwaitingApproval' && Boolean(isProposed) !== Boolean(proposal);
+
 /** A rule on a leak holds up the steps that prevent the OOM kill only while it replaces pods itself. */
 export const yieldsToLeakSteps = (record: ActionSummary): boolean =>
   record.rule !== undefined &&
@@ -46,6 +50,7 @@ export const countedRecords = (
         record.live === input.plan.live &&
         record.name !== input.recordName &&
         !yieldsTo(input.plan, record) &&
+        !standsBeside(input.plan, record) &&
         !(yieldsToLeakSteps(record) && isLeakPlan(input.plan) && !input.plan.rule) &&
         record.name !== input.plan.takesBack &&
         isStopgap(record.action) === isStopgap(input.plan.step.action),

@@ -4,6 +4,7 @@ import type { ClusterHealingPolicy, NamespaceFacts } from '../../api/cluster-hea
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
+import type { HealingProposal } from '../../api/healing-proposal.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import type { QuorumGroup } from '../../api/quorum-group.ts';
@@ -24,6 +25,7 @@ import {
   parseHealingAction,
   parseHealingApproval,
   parseHealingPolicy,
+  parseHealingProposal,
   parseInvariantSpec,
   parseQuorumGroup,
   parseReleaseVerdict,
@@ -112,6 +114,7 @@ export class ClusterIndex implements ClusterState {
   readonly #actions = new ObjectStore<HealingAction>();
   readonly #incidents = new ObjectStore<Incident>();
   readonly #approvals = new ObjectStore<HealingApproval>();
+  readonly #proposals = new ObjectStore<HealingProposal>();
   readonly #invariants = new ObjectStore<InvariantSpec>();
   readonly #violations = new ObjectStore<Violation>();
   /** The same, by `invariantKey` in the place of the namespace. */
@@ -185,6 +188,9 @@ export class ClusterIndex implements ClusterState {
     },
     healingapprovals: ({ namespace, name }, object) => {
       this.#approvals.set(namespace, name, object && parseHealingApproval(object));
+    },
+    healingproposals: ({ namespace, name }, object) => {
+      this.#proposals.set(namespace, name, object && parseHealingProposal(object));
     },
     healingpolicies: ({ namespace, name }, object) => {
       const policy = object && parseHealingPolicy(object);
@@ -290,6 +296,10 @@ export class ClusterIndex implements ClusterState {
 
   approvals(): readonly HealingApproval[] {
     return this.#approvals.list();
+  }
+
+  proposals(namespace?: string): readonly HealingProposal[] {
+    return this.#proposals.list(namespace);
   }
 
   invariants(): readonly InvariantSpec[] {

@@ -9,6 +9,7 @@ import type { ClusterHealingPolicy, NamespaceFacts } from '../../api/cluster-hea
 import type { HealingAction } from '../../api/healing-action.ts';
 import type { HealingApproval } from '../../api/healing-approval.ts';
 import type { HealingPolicy } from '../../api/healing-policy.ts';
+import { type HealingProposal, PROPOSALS } from '../../api/healing-proposal.ts';
 import type { Incident, Violation } from '../../api/incident.ts';
 import type { InvariantSpec } from '../../api/invariant-spec.ts';
 import { GROUPS, type QuorumGroup } from '../../api/quorum-group.ts';
@@ -68,6 +69,7 @@ export const RELEASE_VERDICTS = { ...VERDICTS, kind: 'ReleaseVerdict', namespace
 export const OPTIONAL = [
   CLUSTER_POLICIES,
   APPROVALS,
+  PROPOSALS,
   INVARIANTS,
   REPLICA_HOLDS,
   QUORUM_GROUPS,
@@ -165,6 +167,7 @@ export interface ClusterState {
   incidents(namespace?: string): readonly Incident[];
   /** Of all namespaces. */
   approvals(): readonly HealingApproval[];
+  proposals(namespace?: string): readonly HealingProposal[];
   /** The InvariantSpecs of all namespaces. */
   invariants(): readonly InvariantSpec[];
   /** Incidents about these. */

@@ -8,6 +8,7 @@ type WithStatus =
   | 'clusterhealingpolicies'
   | 'healingapprovals'
   | 'healingpolicies'
+  | 'healingproposals'
   | 'incidents'
   | 'invariantspecs'
   | 'quorumgroups'

@@ -45,6 +45,8 @@ export interface ApprovalRequest {
   readonly objects?: readonly WrittenObject[];
   /** The approver's own `helm` carries it out, so only the plugin can approve it. */
   readonly needsPlugin?: true;
+  /** Who has proposed the action, and so cannot approve it. */
+  readonly proposer?: string;
 }
 
 /** 60 bits: an ID only has to differ from the other requests of the same object. */
@@ -92,6 +94,7 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
   const meta = (field: string): string => textAt(record, 'metadata', field);
   const asked = (field: string): string => textAt(record, 'status', 'approval', field);
   const decideBy = textAt(record, 'status', 'decideBy');
+  const proposer = textAt(record, 'spec', 'proposal', 'proposer');
   const job = textAt(record, 'spec', 'job', 'name');
   const objects: readonly WrittenObject[] = job
     ? [{ verb: 'create', group: 'batch', resource: 'jobs', name: job }]
@@ -112,6 +115,7 @@ export const requestOf = (kind: RequestKind, record: unknown): ApprovalRequest =
     deletesData: deletesClaims(at(record, 'status', 'repair')),
     ...(objects.length > 0 && { objects }),
     ...(at(record, 'spec', 'revert', 'helm') !== undefined && { needsPlugin: true }),
+    ...(proposer !== '' && { proposer }),
   };
 };
 
@@ -135,8 +139,10 @@ const writeText = ({ verb, group, resource, name }: WrittenObject): string =>
  */
 export const mismatchOf = (
   { metadata, spec }: HealingApproval,
-  { id, since, deadline, deletesData, objects = [], needsPlugin }: ApprovalRequest,
+  { id, since, deadline, deletesData, objects = [], needsPlugin, proposer }: ApprovalRequest,
 ): string | null => {
+  if (spec.approver === proposer && spec.decision === 'Approve')
+    return 'its approver has proposed the action, so someone else must approve it';
   if (needsPlugin && spec.decision === 'Approve' && spec.helm === undefined)
     return 'it was made without the plugin, which has to run helm';
   if (spec.request !== undefined && spec.request !== id)

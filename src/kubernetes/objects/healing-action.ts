@@ -41,6 +41,10 @@ export const isOpen = (record: HealingAction): boolean =>
 export const isAwaitingApproval = (record: HealingAction): boolean =>
   phaseOf(record) === 'AwaitingApproval';
 
+/** Returns whether a model has proposed a record that is not admitted yet. Homeostat's own fixes do not wait for it. */
+export const isProposedRequest = (record: HealingAction): boolean =>
+  record.spec.proposal !== undefined && ['Planned', 'AwaitingApproval'].includes(phaseOf(record));
+
 /** API name of a record's action, which this version may not have. */
 export const actionIdOf = ({ spec }: HealingAction): string => Object.keys(spec.action)[0] ?? '';
 
@@ -167,6 +171,7 @@ export const summarise = (record: HealingAction): ActionSummary => {
     phase: phaseOf(record),
     reason: status?.reason ?? null,
     open: isOpen(record) && !isAwaitingApproval(record),
+    ...(spec.proposal && { isProposed: true }),
     lineageGeneration: spec.lineageGeneration,
     attempt: spec.step.attempt,
     // Records of the first release lack this field.

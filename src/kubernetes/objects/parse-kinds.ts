@@ -23,6 +23,11 @@ import {
   storedPolicySpecSchema,
 } from '../../api/healing-policy.ts';
 import {
+  type HealingProposal,
+  healingProposalSpecSchema,
+  healingProposalStatusSchema,
+} from '../../api/healing-proposal.ts';
+import {
   type InvariantSpec,
   invariantStatusSchema,
   storedInvariantSpecSchema,
@@ -101,6 +106,9 @@ export const parseHealingAction = (raw: unknown): HealingAction | null => {
   const action = parseObject(raw, healingActionSpecSchema, healingActionStatusSchema);
   return action && completeHealingAction(action);
 };
+
+export const parseHealingProposal = (raw: unknown): HealingProposal | null =>
+  parseObject(raw, healingProposalSpecSchema, healingProposalStatusSchema);
 
 /** Reads a HealingApproval; `null` when it is none. */
 export const parseHealingApproval = (raw: unknown): HealingApproval | null => {

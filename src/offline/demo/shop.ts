@@ -5,6 +5,7 @@ import {
   admissionPlace,
   admissionSpecs,
   permissionPolicies,
+  proposerPolicy,
 } from '../../control/change/approval/admission-policy.ts';
 import { healingPolicySpecSchema } from '../../control/registered.ts';
 import { BUILT_IN } from '../../kubernetes/client/resource.ts';
@@ -38,6 +39,7 @@ export const installHomeostat = (server: ModelApiServer): void => {
   const group = 'admissionregistration.k8s.io';
   for (const { place, specs } of [
     { place: own, specs: admissionSpecs(own) },
+    proposerPolicy(own),
     ...Object.values(permissionPolicies(own)),
   ]) {
     const metadata = { name: place.name };

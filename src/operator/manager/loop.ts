@@ -49,6 +49,7 @@ import { HistoryCleaner } from '../../control/incidents/expiry.ts';
 import { IncidentPlots } from '../../control/incidents/plots.ts';
 import { isUnresolved } from '../../control/incidents/status.ts';
 import { unwatchedTasks } from '../../control/incidents/unwatched.ts';
+import { ProposalController } from '../../control/investigator/proposals/controller.ts';
 import { NotificationController } from '../../control/notifications/controller.ts';
 import { QuorumController } from '../../control/quorum/controller.ts';
 import { ScalingController } from '../../control/scaling/controller.ts';
@@ -134,6 +135,7 @@ export class Loop {
   readonly #changes: ChangeTracker;
   readonly #versions: HealthyVersions | undefined;
   readonly #causes: RootCauseController;
+  readonly #proposals: ProposalController;
   readonly #availability: Availability;
   readonly #platform: PlatformWatch;
   readonly #invariantTriggers: InvariantTriggers;
@@ -218,7 +220,12 @@ export class Loop {
       runner: this.#runner,
     };
     this.#changes = new ChangeTracker(ports, this.#versions !== undefined);
-    this.#causes = new RootCauseController(ports, options, { ...parts, changes: this.#changes });
+    this.#proposals = new ProposalController(ports, options, this.#runner);
+    this.#causes = new RootCauseController(ports, options, {
+      ...parts,
+      changes: this.#changes,
+      afterLadder: this.#proposals.afterLadder,
+    });
     this.#platform = new PlatformWatch(ports, options);
     this.#availability = new Availability(ports, this.#evidenceStore, this.#platform);
     this.#invariantTriggers = new InvariantTriggers(ports.clock, this.#evidenceStore);
@@ -386,6 +393,7 @@ export class Loop {
       () => sources.recordTasks(),
       (watched, signal) => sources.hostTasks(watched, signal),
       () => approvalTasks(ports),
+      () => this.#proposals.tasks(),
       (watched) => policies.tasks(watched),
       (_, signal) => invariants.tasks(signal),
       (watched) => this.#releases?.tasks(watched) ?? [],

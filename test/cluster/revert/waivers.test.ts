@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Who may set `waive`, on a real API server with the admission policy that the chart renders.
+// Who may set `waive`, and who may propose, on a real API server with the admission policies that the chart renders.
 import { beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import {
   admissionPlace,
   checkAdmissionPolicy,
+  proposerPolicy,
 } from '../../../src/control/change/approval/admission-policy.ts';
 import { waiverPolicy } from '../../../src/control/change/approval/waiver-policy.ts';
+import { CASE_TYPES } from '../../../src/control/investigator/case-file/gather.ts';
 import { CHART, mustHelm } from '../../chart/helm.ts';
 import type { ControlPlane } from '../../rig/control-plane/control-plane.ts';
 import { apply, namespaceObject } from '../../rig/operator/objects.ts';
@@ -71,22 +73,40 @@ const deleteOtherWaiverPolicies = async (): Promise<void> => {
   if (others.length > 0) await cluster.kubectl(['delete', ...others]);
 };
 
-beforeAll(async () => {
-  cluster = await sharedControlPlane();
+/** The objects of one name in a template of the chart. */
+const render = async (template: string, name: string) => {
   const rendered = await mustHelm([
     'template',
     'homeostat',
     CHART,
     `--namespace=${NAMESPACE}`,
     '--kube-version=1.33.0',
-    '--show-only=templates/approvals.yaml',
+    `--show-only=templates/${template}.yaml`,
   ]);
+  return parseAllDocuments(rendered)
+    .map((each) => each.toJS())
+    .filter((each) => each?.metadata.name === name);
+};
+
+const storedState = async (expected: {
+  place: typeof place;
+  specs: { policy: object; binding: object };
+}) => {
+  const [found, binding] = await Promise.all(
+    ['policies', 'policybindings'].map(async (kind) => {
+      const path = `/apis/admissionregistration.k8s.io/v1/validatingadmission${kind}/${expected.place.name}`;
+      return (await cluster.request('GET', path)).body;
+    }),
+  );
+  return checkAdmissionPolicy(expected.place, { policy: found, binding }, expected.specs);
+};
+
+beforeAll(async () => {
+  cluster = await sharedControlPlane();
   await deleteOtherWaiverPolicies();
   await apply(cluster, [
     namespaceObject(NAMESPACE),
-    ...parseAllDocuments(rendered)
-      .map((each) => each.toJS())
-      .filter((each) => each?.metadata.name === place.name),
+    ...(await render('approvals', place.name)),
     ...grant('edit', ['healingpolicies', 'clusterhealingpolicies'], ['get', 'create', 'patch']),
     ...grant('approve', ['healingapprovals'], ['create']),
     ...grant(
@@ -105,13 +125,7 @@ beforeAll(async () => {
 }, 20 * 60_000);
 
 it('is stored as the operator expects it', async () => {
-  const [found, binding] = await Promise.all(
-    ['policies', 'policybindings'].map(async (kind) => {
-      const path = `/apis/admissionregistration.k8s.io/v1/validatingadmission${kind}/${place.name}`;
-      return (await cluster.request('GET', path)).body;
-    }),
-  );
-  expect(checkAdmissionPolicy(place, { policy: found, binding }, specs).kind).toBe('inForce');
+  expect((await storedState({ place, specs })).kind).toBe('inForce');
 });
 
 it('lets only an approver set a waiver, and for a revert only one who may write its objects', async () => {
@@ -204,5 +218,85 @@ describe('a waiver that an approver has held back', () => {
   it('lets an editor apply a confirmation that is there already', async () => {
     await apply(cluster, [confirmed]);
     expect(await objection([], confirmed)).toBe('');
+  });
+});
+
+describe("the chart's role for an agent", () => {
+  const proposers = proposerPolicy(admissionPlace(NAMESPACE, 'homeostat'));
+  const proposal = (proposer: string) => ({
+    apiVersion: 'homeostat.dev/v1alpha1',
+    kind: 'HealingProposal',
+    metadata: { name: 'first', namespace: NAMESPACE },
+    spec: {
+      incidentRef: { name: 'web', uid: 'uid' },
+      basis: 'basis',
+      madeAt: '2026-06-01T12:00:00.000Z',
+      entry: 'person',
+      proposer,
+      source: 'model',
+      sentence: 'The volume is full.',
+    },
+  });
+  const asAgent = async (args: readonly string[], object?: object) => {
+    const kubeconfig = await cluster.kubeconfigFor({ user: 'agent', groups: [] });
+    return cluster.kubectl(args, { kubeconfig, ...(object && { input: JSON.stringify(object) }) });
+  };
+  const create = (proposer: string, ...more: readonly string[]) =>
+    asAgent(['create', '--validate=false', ...more, '-f', '-'], proposal(proposer));
+
+  beforeAll(async () => {
+    const name = `${NAMESPACE}-homeostat-proposer`;
+    await apply(cluster, [
+      ...(await render('approvals', proposers.place.name)),
+      ...(await render('proposer-role', name)),
+      {
+        apiVersion: `${RBAC}/v1`,
+        kind: 'RoleBinding',
+        metadata: { name, namespace: NAMESPACE },
+        roleRef: { apiGroup: RBAC, kind: 'ClusterRole', name },
+        subjects: [{ apiGroup: RBAC, kind: 'User', name: 'agent' }],
+      },
+    ]);
+    await cluster.waitFor('the admission policy refuses another name', async () =>
+      (await create('alice', '--dry-run=server')).stderr.includes('must be your own name: agent'),
+    );
+  });
+
+  it('lets it propose in its own name, by the policy that the operator expects', async () => {
+    expect(await create('agent')).toMatchObject({ code: 0 });
+    const edit = ['patch', 'hprop', 'first', '-n', NAMESPACE, '--type=merge', '-p'];
+    const { stderr } = await cluster.kubectl([...edit, '{"spec":{"entry":"nothing"}}']);
+    expect(stderr).not.toBe('');
+    expect(await storedState(proposers)).toMatchObject({ kind: 'inForce' });
+  });
+
+  it('lets it write nothing else, and read what a case file needs, but no Secret and no other namespace', async () => {
+    const rulesIn = async (namespace: string): Promise<Record<string, string[]>[]> => {
+      const review = {
+        apiVersion: 'authorization.k8s.io/v1',
+        kind: 'SelfSubjectRulesReview',
+        spec: { namespace },
+      };
+      const { stdout } = await asAgent(['create', '--validate=false', '-ojson', '-f', '-'], review);
+      return JSON.parse(stdout).status.resourceRules.filter(
+        ({ resources }: { resources: string[] }) => !resources[0]?.startsWith('selfsubject'),
+      );
+    };
+    const rules = await rulesIn(NAMESPACE);
+    const writing = rules.filter(({ verbs }) => verbs?.some((verb) => !/^(get|list)$/.test(verb)));
+    expect(writing).toMatchObject([
+      { resources: ['healingproposals'], verbs: ['create', 'get', 'list'] },
+    ]);
+    expect(rules.flatMap(({ resources }) => resources)).not.toContain('secrets');
+    const listed = rules.flatMap(({ apiGroups, resources = [], verbs }) =>
+      verbs?.includes('list') ? resources.map((each) => `${apiGroups}/${each}`) : [],
+    );
+    expect(listed.toSorted()).toEqual(
+      [
+        ...CASE_TYPES.map(({ group, resource }) => `${group}/${resource}`),
+        'homeostat.dev/healingproposals',
+      ].sort(),
+    );
+    expect(await rulesIn('default')).toEqual([]);
   });
 });

@@ -37,6 +37,7 @@ describe('kinds', () => {
       ['HealingAction', 'hact'],
       ['HealingApproval', 'happ'],
       ['HealingPolicy', 'hpol'],
+      ['HealingProposal', 'hprop'],
       ['Incident', 'inc'],
       ['InvariantSpec', 'inv'],
       ['QuorumGroup', 'qgroup'],

@@ -406,6 +406,23 @@ spec:
                     - reasons
                     - clauses
                   description: "`approvalReason` as fields."
+                proposal:
+                  type: object
+                  properties:
+                    name:
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      description: Name of the HealingProposal.
+                    proposer:
+                      type: string
+                      maxLength: 253
+                      description: The user who created the HealingProposal.
+                  required:
+                    - name
+                    - proposer
+                  description: Set if a model has chosen the action. It then always asks, and its proposer cannot approve it.
                 cause:
                   type: object
                   properties:

@@ -2051,6 +2051,58 @@ spec:
                   maxItems: 16
                   x-kubernetes-list-type: atomic
                   description: The newest HealingActions created for this Incident.
+                proposals:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Name of the HealingProposal.
+                      entry:
+                        type: string
+                        maxLength: 400
+                        description: ID of the chosen entry of the menu.
+                      action:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        description: Its HealingAction, once it is accepted.
+                      proposer:
+                        type: string
+                        maxLength: 253
+                        description: The user who created the HealingProposal.
+                      source:
+                        type: string
+                        minLength: 1
+                        maxLength: 128
+                        description: Name of the model, as the proposer gives it. It is not checked.
+                      cause:
+                        type: string
+                        maxLength: 320
+                        description: The workload that the model blames.
+                      sentence:
+                        type: string
+                        minLength: 1
+                        maxLength: 400
+                        description: The model's explanation. It is shown as plain text, and as unconfirmed.
+                      advice:
+                        type: string
+                        maxLength: 800
+                        description: The model's advice for a person.
+                    required:
+                      - name
+                      - entry
+                      - proposer
+                      - source
+                      - sentence
+                  maxItems: 3
+                  x-kubernetes-list-type: atomic
+                  description: What models have proposed, the open and newest first. None of it is confirmed.
                 runbookUrl:
                   type: string
                   maxLength: 512

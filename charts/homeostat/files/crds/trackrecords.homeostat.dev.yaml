@@ -66,7 +66,7 @@ spec:
                           subject:
                             type: string
                             maxLength: 320
-                            description: Kind and name of the policy, followed by the step if that is a rule. Empty if dropped for lack of space.
+                            description: Kind and name of the policy, followed by the step if that is a rule, or by `Proposals` for what models have chosen. Empty if dropped for lack of space.
                           action:
                             type: string
                             maxLength: 63
@@ -214,7 +214,7 @@ spec:
                           subject:
                             type: string
                             maxLength: 320
-                            description: Kind and name of the policy, followed by the step if that is a rule. Empty if dropped for lack of space.
+                            description: Kind and name of the policy, followed by the step if that is a rule, or by `Proposals` for what models have chosen. Empty if dropped for lack of space.
                           action:
                             type: string
                             maxLength: 63

@@ -65,6 +65,8 @@ export interface Plan {
   readonly needsApproval?: boolean;
   /** Why the plan needs approval, if the reason is neither the mode nor the action. */
   readonly askedFor?: ApprovalReason;
+  /** The HealingProposal in which a model has chosen the plan. It then always needs approval. */
+  readonly proposal?: { readonly name: string; readonly proposer: string };
   /** The plan is refused if it turns out to need approval, because a better approval request exists or will follow. */
   readonly isOnlyAutomatic?: true;
   /**
@@ -393,6 +395,8 @@ export interface ActionSummary {
   readonly overwritten?: string;
   /** For a rule: the name of its step. */
   readonly rule?: string;
+  /** A model has chosen it. */
+  readonly isProposed?: true;
   /** For a revert: the digest of its values. */
   readonly digest?: string;
   /** Set if a new pod of this revision ran other images than its predecessor. */

@@ -166,6 +166,10 @@ export const APPROVAL_REASONS = {
     when: 'The evidence may come from a sender that could not be identified. Or a rule or a waiver would act on alerts or a Prometheus that the administrator has not declared trusted.',
     example: 'A mesh hides the address of the sender.',
   },
+  Proposed: {
+    when: 'A model has chosen the action in a HealingProposal. Its proposer cannot approve it.',
+    example: 'An assistant proposes the restart of a backend.',
+  },
   WaiverUnchecked: {
     when: 'The admission policy that checks who sets `waive` is missing, changed or unreadable, or the policy is older than it and not confirmed.',
     example: 'Only the CRDs were upgraded.',

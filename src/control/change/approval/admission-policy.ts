@@ -62,6 +62,25 @@ export const admissionSpecs = ({ namespace, name }: AdmissionPlace) => ({
   binding: { policyName: name, validationActions: ['Deny'] },
 });
 
+/** Proves who made a proposal. It is a policy of its own, since a change to the one above would void approvals. */
+export const proposerPolicy = ({ namespace, name }: AdmissionPlace) => {
+  const place = { namespace, name: `${name}-proposals` };
+  const { policy, binding } = admissionSpecs(place);
+  const resourceRules = policy.matchConstraints.resourceRules.map((rule) => ({
+    ...rule,
+    resources: ['healingproposals'],
+  }));
+  const validations = [
+    {
+      expression: `(${isSameSpec}) || object.spec.proposer == request.userInfo.username`,
+      messageExpression: "'spec.proposer must be your own name: ' + request.userInfo.username",
+      reason: 'Forbidden',
+    },
+  ];
+  const matchConstraints = { ...policy.matchConstraints, resourceRules };
+  return { place, specs: { policy: { ...policy, matchConstraints, validations }, binding } };
+};
+
 /** What the first policy on objects checks. It cannot grow: a change to it would void the approvals that exist. */
 export const FIRST_OBJECTS = 4;
 

@@ -29,7 +29,7 @@ export const readAdmissionObjects = async (ports: ReadPorts, { name }: Admission
   return bothFacts(policyRead, bindingRead, (policy, binding) => ({ policy, binding }));
 };
 
-const readAdmission = async (
+export const readAdmission = async (
   ports: ReadPorts,
   place: AdmissionPlace,
   specs: { readonly policy: object; readonly binding: object } = admissionSpecs(place),

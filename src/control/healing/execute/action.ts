@@ -199,6 +199,8 @@ export interface ActionFacts<Params = unknown> extends TrustFacts {
   readonly waive?: readonly string[] | undefined;
   /** Whether the action waits for approval. */
   readonly needsApproval?: boolean;
+  /** A model has chosen the plan. */
+  readonly isProposed?: boolean;
   /** The name of the action's record, its deadline for settling, and its spec if it exists already. */
   readonly record: {
     readonly name: string;

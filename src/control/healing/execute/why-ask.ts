@@ -5,6 +5,8 @@ import {
   because,
   type Clauses,
   caseOf,
+  named,
+  present,
 } from '../../../base/domain/actions/approval-case.ts';
 import { senderDoubt } from '../../safety/signal-trust.ts';
 import type { Action, ActionFacts } from './action.ts';
@@ -12,13 +14,26 @@ import { imageDoubt } from './images/known.ts';
 import { actedRecently } from './shared/alone.ts';
 import { schemaAtRisk } from './shared/schema-at-risk.ts';
 
-/** The reasons that the action gives itself, and the doubts about senders and new pods, which apply to any action. */
-const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => [
-  // A rule lists the doubt about senders itself.
-  ...new Set([...(action.whyAsk?.(facts) ?? []), senderDoubt(facts)]),
-  because('NewImage', imageDoubt(action, facts)),
-  because('Migration', schemaAtRisk(action, facts)),
+/** The clauses of these reasons name the suspicion behind a trial, which Homeostat need not share with a model. */
+const SUSPICIONS = ['TrialRestart', 'RaisesMemory', 'RaisesCpu'];
+
+const asProposed = (clauses: Clauses): Clauses => [
+  because('Proposed', 'a model has chosen this fix, and Homeostat has not confirmed its reasons'),
+  ...present(clauses).map((each) =>
+    each.reason && SUSPICIONS.includes(each.reason) ? named(each.reason) : each,
+  ),
 ];
+
+/** The reasons that the action gives itself, and the doubts about senders and new pods, which apply to any action. */
+const clausesOfAction = (action: Action, facts: ActionFacts): Clauses => {
+  const clauses = [
+    // A rule lists the doubt about senders itself.
+    ...new Set([...(action.whyAsk?.(facts) ?? []), senderDoubt(facts)]),
+    because('NewImage', imageDoubt(action, facts)),
+    because('Migration', schemaAtRisk(action, facts)),
+  ];
+  return facts.isProposed ? asProposed(clauses) : clauses;
+};
 
 /** The action's own reasons to request approval, with the clauses that explain them. */
 export const approvalCaseFor = (action: Action, facts: ActionFacts): ApprovalCase =>

@@ -56,6 +56,7 @@ import { trialContextOf } from '../diagnose/restart/trial-context.ts';
 import { trialFactsOf } from '../diagnose/restart/verdict.ts';
 import type { HealingOptions, HealingPorts } from '../ports.ts';
 import { replicaRuleState } from './added-replicas.ts';
+import { besideModelRequest, type ChoiceInput, ownActions } from './model-requests.ts';
 import { plansFor } from './planner.ts';
 import { plausibleDiagnoses } from './plausible.ts';
 import type { ChangeContext, Offer, PlanInput } from './remedy.ts';
@@ -143,13 +144,11 @@ export class Proposals {
   offerFor(
     assessedCase: AssessedCase,
     policies: Policies,
-    actions: readonly HealingAction[],
+    allActions: readonly HealingAction[],
   ): Offer | undefined {
-    const offer = this.#offerByDiagnosis(
-      assessedCase,
-      policies,
-      actions.filter(concernsOtherSteps),
-    );
+    const actions = ownActions(allActions, assessedCase);
+    const ofSteps = actions.filter(concernsOtherSteps);
+    const offer = this.#offerByDiagnosis(assessedCase, policies, ofSteps);
     if (offer === undefined) return undefined;
     // Any client can cause a shift, so alone it gets no fix, not even by a rule. Nor does what is only reported.
     const [first, ...others] = assessedCase.symptoms.filter(
@@ -170,7 +169,7 @@ export class Proposals {
         changes: this.#changeContext(watched, assessedCase, [evidence]),
       }),
     });
-    const plans = allPlans.flatMap((plan) =>
+    const plans = besideModelRequest(allPlans, allActions).flatMap((plan) =>
       this.#unlessDependencyIsDown(plan, assessedCase, policies),
     );
     // A rule with `addReplicas` has no plan. If it is at work, the offer says so, and does not look idle.
@@ -183,6 +182,17 @@ export class Proposals {
     const policyOfRule = best?.rule ? policies.get(best.policyUid)?.policy : undefined;
     if (policyOfRule) return { policy: policyOfRule, ...untilFirstWaitingRevert(plans) };
     return { ...offer, ...untilFirstWaitingRevert(plans) };
+  }
+
+  /** Returns what each policy that may act knows of a case, for a fix that a model has chosen. */
+  inputsFor(assessedCase: AssessedCase, policies: Policies): readonly ChoiceInput[] {
+    return this.#actingPolicies(assessedCase.symptoms, policies).flatMap((policy) => {
+      const watched = policies.get(policy.metadata.uid);
+      const context = watched && trialContextOf(this.#ports.state, watched, assessedCase, false);
+      const problem = this.#problem(policy, assessedCase, workloadUidOf(assessedCase));
+      const changes = this.#changeContext(watched, assessedCase);
+      return context ? { problem: { ...problem, changes }, context } : [];
+    });
   }
 
   /** Returns whether the policy of an offer makes real changes, and does not only simulate them. */

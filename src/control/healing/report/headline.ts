@@ -32,6 +32,7 @@ import {
   isAwaitingApproval,
   isOpen,
   isOverwritten,
+  isProposedRequest,
   isSuspending,
   phaseOf,
 } from '../../../kubernetes/objects/healing-action.ts';
@@ -327,9 +328,11 @@ const withSymptom = (
       state: 'Escalated',
       reason,
       message: `no step is left after the ${describeAction(last)}: ${message}`,
-      // `keepsTrying` makes the escalation not final. After a failed rule or an overwritten fix, another trigger or a
-      // bad release must still get its fix.
-      ...((last.spec.rule || reason === 'OwnedByController') && { keepsTrying: true }),
+      // `keepsTrying` makes the escalation not final. After a failed rule or proposal, or an overwritten fix, another
+      // trigger or a bad release must still get its fix.
+      ...((last.spec.rule || last.spec.proposal || reason === 'OwnedByController') && {
+        keepsTrying: true,
+      }),
     };
   return phase === 'Simulated' || phase === 'Rejected'
     ? open(reason, `${describeAction(last)}: ${message}`)
@@ -353,7 +356,8 @@ const duringAction = (action: HealingAction, { incident }: CaseReportInput): Hea
 
 export const headlineOf = (input: CaseReportInput, shown: IncidentDiagnosis | null): Headline => {
   const { incident, incidentCase, actions, supersededBy } = input;
-  const action = actions.findLast(isOpen);
+  const openActions = actions.filter(isOpen);
+  const action = openActions.findLast((each) => !isProposedRequest(each)) ?? openActions.at(-1);
   if (action !== undefined) {
     // An Incident that a later fault has taken over does not wait for the verification of its action.
     const skipsVerification = supersededBy !== undefined && phaseOf(action) === 'Verifying';

@@ -53,8 +53,11 @@ const incidentEntries = (incidents: readonly AnyIncident[]) => {
 const createdMs = ({ metadata }: Pick<HealingAction, 'metadata'>): UnixMs =>
   Date.parse(metadata.creationTimestamp);
 
-/** Each rule is counted apart from its policy. */
-const ruleOf = ({ spec }: HealingAction): string => (spec.rule ? `/${spec.step.name}` : '');
+/** Each rule is counted apart from its policy, and so are the proposals of models, under a name that no step can have. */
+const ruleOf = ({ spec }: HealingAction): string => {
+  if (spec.proposal) return '/Proposals';
+  return spec.rule ? `/${spec.step.name}` : '';
+};
 
 const headOf = oncePer((action: HealingAction) => {
   const { metadata, spec, status } = action;

@@ -13,7 +13,7 @@ import type { PodFacts, WorkloadFacts } from '../../../base/domain/actions/heali
 import type { WorkloadRef } from '../../../base/domain/cluster/entity.ts';
 import { isOnlyWatched } from '../../../base/domain/cluster/workload-kinds.ts';
 import { hashName } from '../../../base/domain/runtime/hash-name.ts';
-import { actionIdOf, isOpen } from '../../../kubernetes/objects/healing-action.ts';
+import { actionIdOf } from '../../../kubernetes/objects/healing-action.ts';
 import { revisionIn } from '../../../kubernetes/objects/revision.ts';
 import { isLiving } from '../../gather/population.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
@@ -76,13 +76,12 @@ export const CARRIES_OUT: Readonly<Record<MenuFix['type'], (action: string) => b
 const revisionOf = ({ annotations, update, generation, argo }: WorkloadFacts): string =>
   String(argo?.current ?? revisionIn(annotations) ?? (update.revision || generation));
 
-/** The finished actions that have changed something in this occurrence of the fault. */
-const triedIn = (incident: Incident, actions: readonly HealingAction[]): readonly HealingAction[] =>
+/** The actions that have ended in this occurrence of the fault. */
+const endedIn = (incident: Incident, actions: readonly HealingAction[]): readonly HealingAction[] =>
   actions.filter(
     (each) =>
       each.spec.incidentRef.name === incident.metadata.name &&
-      !isOpen(each) &&
-      Date.parse(each.status?.actedAt ?? '') >= occurredAtMs(incident),
+      Date.parse(each.status?.finishedAt ?? '') >= occurredAtMs(incident),
   );
 
 const hasChanged = (incident: Incident, { workload, pods }: MenuWorkload): boolean =>
@@ -189,11 +188,14 @@ export const menuOf = ({
   actions,
   policy,
 }: MenuFacts): readonly MenuEntry[] => {
-  if (incident === undefined || incident.status?.state === 'Resolved') return WITHOUT_FIX;
+  // An Incident without `since` is about a leak, whose fixes are timed by its forecast.
+  if (!incident?.spec.since || incident.status?.state === 'Resolved') return WITHOUT_FIX;
   const { uid } = incident.spec.subject.workload;
   const own = workloads.find(({ workload }) => workload.ref.uid === uid)?.workload;
   const steps = policy && stepsInUse(policy).filter(({ triggers }) => !triggers);
-  const tried = triedIn(incident, actions);
+  const tried = endedIn(incident, actions).filter(
+    ({ status }) => status?.actedAt || status?.phase === 'Rejected',
+  );
   const isPossible = ({ fix }: MenuEntry): boolean =>
     fix !== undefined &&
     steps?.some((step) => CARRIES_OUT[fix.type](actionOf(step).type)) !== false &&
@@ -221,7 +223,9 @@ export const basisOf = ({ incident, workloads, actions }: MenuFacts): string => 
   const own = workloads.find(
     ({ workload }) => workload.ref.uid === incident.spec.subject.workload.uid,
   );
-  const tried = triedIn(incident, actions).map(({ metadata }) => metadata.name);
+  const tried = endedIn(incident, actions).flatMap(({ metadata, status }) =>
+    status?.actedAt ? metadata.name : [],
+  );
   const revision = own && !isOnlyWatched(own.workload.ref) ? revisionOf(own.workload) : '';
   return hashName('case', [
     incident.metadata.uid,

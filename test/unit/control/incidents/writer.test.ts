@@ -28,7 +28,7 @@ const setUp = () => {
         return Promise.resolve(server.reply);
       },
     },
-    state: { actions: () => [], podsOf: () => [] },
+    state: { actions: () => [], podsOf: () => [], proposals: () => [] },
     events: { emit: ({ reason }) => seen.events.push(reason) },
     log: { info: () => undefined, warn: () => undefined } as unknown as IncidentPorts['log'],
     observer: { incident: (state) => seen.states.push(state) },

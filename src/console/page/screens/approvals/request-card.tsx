@@ -13,6 +13,7 @@ import { type Change, useConfirm } from '../../ui/confirm.tsx';
 import { Disclosure } from '../../ui/disclosure.tsx';
 import { Icon } from '../../ui/icon.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
+import { ModelNotes } from '../../ui/model-notes.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { Status } from '../../ui/status.tsx';
 import { Scroller } from '../../ui/table.tsx';
@@ -220,6 +221,7 @@ export const RequestCard = (props: { detail: ApprovalDetail; hasBackground: bool
             </Clamp>
           </Callout>
         )}
+        {detail.proposals && <ModelNotes proposals={detail.proposals} />}
         <Decision detail={detail} />
         {detail.difference && <Difference objects={detail.difference} />}
         <Disclosure summary="Expiry, command and API requests">

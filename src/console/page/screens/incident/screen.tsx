@@ -17,6 +17,7 @@ import { Disclosure } from '../../ui/disclosure.tsx';
 import { Impact, Standing } from '../../ui/incident-table.tsx';
 import { Link, WorkloadLink } from '../../ui/link.tsx';
 import { WithPart } from '../../ui/missing.tsx';
+import { ModelNotes } from '../../ui/model-notes.tsx';
 import { Prose } from '../../ui/prose.tsx';
 import { Screen } from '../../ui/screen.tsx';
 import { Time } from '../../ui/time.tsx';
@@ -267,6 +268,11 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
       <Lead {...incident} extras={extras} logLine={logLineOf(view)} />
       {extras?.investigation && (
         <Investigation {...extras.investigation} wholeLines={view.wholeLines ?? []} />
+      )}
+      {extras?.proposals && (
+        <Card title="Proposed by a model">
+          <ModelNotes proposals={extras.proposals} />
+        </Card>
       )}
       {live?.log && <Log {...live.log} />}
       <div class="columns">

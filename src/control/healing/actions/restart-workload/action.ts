@@ -203,8 +203,9 @@ const mayStopReadyPod = (input: Parameters<typeof minHealthy.check>[0]): boolean
   if (policy.kind === 'unknown' || policy.value.spec.safety.minHealthy !== DEFAULT_MIN_HEALTHY)
     return false;
   if (isWorthAnOutage(input)) return true;
-  // No pod of a stopped consumer takes messages.
-  if (trial?.suspicion === 'OneReplica' || trial?.measure === 'Backlog') return true;
+  // No pod of a stopped consumer takes messages. That one replica is bad does not count if only a model says so.
+  if ((trial?.suspicion === 'OneReplica' && !plan.proposal) || trial?.measure === 'Backlog')
+    return true;
   // A backend (`client` is set), or a pod that logs an error of its own, may be stopped if the harm is large enough.
   if (trial?.client || trial?.suspicion === 'OwnError')
     return evidence.detector === UNAVAILABLE || errorShare >= WORTH_A_RESTART;

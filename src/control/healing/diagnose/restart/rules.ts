@@ -206,8 +206,9 @@ const RULES = {
 export const ruleAgainst = (
   input: RestartFacts,
   candidate: RestartCandidate,
+  except: readonly RestartCheck[] = [],
 ): RestartCheck | undefined =>
   (Object.keys(RULES) as (keyof typeof RULES)[]).find((name) => {
     const { appliesTo = () => true, forbids }: Rule = RULES[name];
-    return appliesTo(input, candidate) && forbids(input, candidate);
+    return !except.includes(name) && appliesTo(input, candidate) && forbids(input, candidate);
   });

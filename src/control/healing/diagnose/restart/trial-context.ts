@@ -24,7 +24,11 @@ import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import { beganAtMs, type Evidence, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
 import type { ClusterState } from '../../../../kubernetes/cache/cluster-state.ts';
 import { healableIn, type WatchedPolicy } from '../../../../kubernetes/cache/targets.ts';
-import { isTrial, summarise } from '../../../../kubernetes/objects/healing-action.ts';
+import {
+  isProposedRequest,
+  isTrial,
+  summarise,
+} from '../../../../kubernetes/objects/healing-action.ts';
 import { isLiving } from '../../../gather/population.ts';
 import { suspectRows } from '../assessment/assessment.ts';
 import { noSuspectCameWithFault } from '../causes/open-reason.ts';
@@ -220,7 +224,10 @@ export const trialContextOf = (
     followsEdit: !isPastUndo && suspectRows(assessedCase.assessment).length > 0,
     isShownAsVictim:
       confirmedCause !== undefined && confirmedCause.workloadUid !== subject.workload.ref.uid,
-    history: state.actions(metadata.namespace).filter(isTrial).map(summarise),
+    history: state
+      .actions(metadata.namespace)
+      .filter((each) => isTrial(each) && !isProposedRequest(each))
+      .map(summarise),
     state,
     subjectOf,
     isWatched: ({ uid }, container) => targets.containers.includes(containerKey(uid, container)),

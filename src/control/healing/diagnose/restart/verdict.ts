@@ -139,15 +139,21 @@ export type TrialFacts = Omit<TrialContext, 'disturbance' | 'decision'> & {
   readonly isDependencyDown?: boolean;
 };
 
-export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts => {
-  const { disturbance, decision, ...facts } = context;
+/** Returns `undefined` for a fault of a node, a zone or the DNS, or a surge of requests, which no new pod ends. */
+export const restartFactsOf = (context: TrialContext, nowMs: UnixMs): RestartFacts | undefined => {
+  const { disturbance, decision, symptoms } = context;
   const named = restsOnLead(decision?.check) ? decision?.fault : undefined;
   const fault = named ?? disturbance;
-  // No new pod ends a fault of a node, a zone or the DNS, or a surge of requests.
-  if (isCausedByEnvironment(fault?.suspects[0].kind))
+  if (isCausedByEnvironment(fault?.suspects[0].kind)) return undefined;
+  const onsetMs = fault?.onsetMs ?? Math.min(...symptoms.map(beganAtMs));
+  return { ...context, nowMs, onsetMs, lead: named?.suspects[0] };
+};
+
+export const trialFactsOf = (context: TrialContext, nowMs: UnixMs): TrialFacts => {
+  const { disturbance: _, decision: __, ...facts } = context;
+  const input = restartFactsOf(context, nowMs);
+  if (input === undefined)
     return { ...facts, restart: verdictAgainst('NoSuspicion'), mayBeOfBackend: false };
-  const onsetMs = fault?.onsetMs ?? Math.min(...facts.symptoms.map(beganAtMs));
-  const input = { ...context, nowMs, onsetMs, lead: named?.suspects[0] };
   const outcome = decide(input);
   const mayBeOfBackend =
     outcome.place?.client !== undefined ||

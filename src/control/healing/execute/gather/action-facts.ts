@@ -18,6 +18,7 @@ import {
   readList,
   readObject,
 } from '../../../gather/reads.ts';
+import { standsBeside } from '../../../safety/counted-records.ts';
 import type { GatheredFacts } from '../../../safety/gathered-facts.ts';
 import { allowedAtMs } from '../../../safety/leak-exceptions.ts';
 import { MigrationLogReader } from '../../actions/undo/data/migration-logs.ts';
@@ -234,9 +235,11 @@ export const gatherActionFacts = (request: GatherRequest, read: CommonReads): Fa
       asksByDefault: asksByDefault(policy.value, plan.step),
       waive: policy.value.spec.actions.find(({ name }) => name === plan.step.name)?.waive,
       needsApproval: plan.needsApproval === true,
+      isProposed: plan.proposal !== undefined,
       history: records.value
         .filter((each) => each.spec.workload.uid === ref.uid || alsoRestores(each, ref.uid))
-        .map(summarise),
+        .map(summarise)
+        .filter((each) => !standsBeside(plan, each)),
       record: recordOf(request, policy.value, { records: records.value, nowMs }),
     },
   };

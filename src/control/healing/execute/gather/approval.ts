@@ -113,7 +113,8 @@ export const gatherApproval = async (
     ),
   ]);
   const isUnattributed = input.kind === 'known' && input.value.sources?.isUnattributed;
-  if (action?.whyAsk === undefined && planClauses.length === 0 && !isUnattributed) return {};
+  if (action?.whyAsk === undefined && planClauses.length === 0 && !isUnattributed && !plan.proposal)
+    return {};
   if (input.kind === 'unknown') return { approvalReason: input };
   const asking = (approvalCase: ApprovalCase) => ({
     approvalReason: mapFact(input, () => reasonText(approvalCase)),

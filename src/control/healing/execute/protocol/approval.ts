@@ -44,7 +44,7 @@ const MIN_POLL_INTERVAL_MS = 1_000;
 const MAX_PROBLEM = 2048;
 
 /** Refusals that go away by themselves; every other one ends the wait. */
-const TRANSIENT_REASONS: ReadonlySet<BlockReason> = new Set<BlockReason>([
+export const TRANSIENT_REASONS: ReadonlySet<string> = new Set<BlockReason>([
   'NotLeader',
   'OutsideWindow',
   'StaleData',

@@ -79,6 +79,7 @@ export const planOfRecord = (record: HealingAction, evidence: Evidence | null): 
     ...(spec.exceptions?.includes('Cooldown') && { skipsCooldown: true }),
     live: spec.mode !== 'DryRun',
     needsApproval: spec.mode === 'Approve',
+    ...(spec.proposal && { proposal: spec.proposal }),
     ...(spec.trial && { trial: spec.trial }),
     ...(spec.rule && { rule: spec.rule }),
   };

@@ -48,6 +48,8 @@ export interface RecordKey {
   readonly targetUid: string;
   readonly step: string;
   readonly live: boolean;
+  /** Keeps a plan of Homeostat from adopting the request of a model, and so from waiting for it. */
+  readonly proposal?: string | undefined;
 }
 
 /** The key of a plan's record. */
@@ -57,6 +59,7 @@ export const recordKeyOf = (plan: Plan): RecordKey => ({
   targetUid: plan.target.pod.uid,
   step: plan.step.name,
   live: plan.live,
+  proposal: plan.proposal?.name,
 });
 
 /** Names a record. The same plan always gets the same name, so a repeated create conflicts with the first. */
@@ -68,6 +71,7 @@ export const recordName = (policyName: string, key: RecordKey, attempt: number):
     key.step,
     attempt,
     key.live ? 'live' : 'simulated',
+    ...(key.proposal === undefined ? [] : [key.proposal]),
   ]);
 
 /** The epoch (the number of the leader's term) of the newest leader that has written the record. */
@@ -109,6 +113,7 @@ const keyOf = (record: HealingAction): RecordKey => ({
   targetUid: record.spec.target.uid,
   step: record.spec.step.name,
   live: record.spec.mode !== 'DryRun',
+  proposal: record.spec.proposal?.name,
 });
 
 const isSameKey = (a: RecordKey, b: RecordKey): boolean =>
@@ -116,7 +121,8 @@ const isSameKey = (a: RecordKey, b: RecordKey): boolean =>
   a.incident === b.incident &&
   a.targetUid === b.targetUid &&
   a.step === b.step &&
-  a.live === b.live;
+  a.live === b.live &&
+  a.proposal === b.proposal;
 
 /**
  * Returns the attempt number for a new record of this key, and its open record, if any. The number is part of the name,
@@ -262,6 +268,7 @@ const specOf = (parts: RecordParts): HealingActionSpec | null => {
     action: { [action.id]: params },
     mode: modeOfPlan(plan),
     ...recordedCase(facts, action, actFacts),
+    ...(plan.proposal && { proposal: plan.proposal }),
     cause: {
       type: plan.diagnosis.cause,
       trigger: evidence.trigger.trigger,

@@ -46,9 +46,15 @@ const oneTrialPerFault = (input: GuardInput): Verdict =>
     // An action that has no record yet counts as the newest.
     const ownCreatedAtMs = records.find(({ name }) => name === recordName)?.createdAtMs ?? Infinity;
     // Later requests for approval are ignored, so that two requests do not wait for each other.
-    const earlier = countedRecords(input, records).filter(
-      ({ phase, createdAtMs }) => phase !== 'AwaitingApproval' || createdAtMs < ownCreatedAtMs,
-    );
+    const earlier = countedRecords(input, records)
+      .filter(
+        ({ phase, createdAtMs }) => phase !== 'AwaitingApproval' || createdAtMs < ownCreatedAtMs,
+      )
+      // Homeostat's choice and a model's are alternatives, so one that was not run does not rule out the other.
+      .filter(
+        ({ phase, isProposed }) =>
+          !(isProposed || plan.proposal) || !['Rejected', 'Simulated'].includes(phase),
+      );
     const otherTrial = trialElsewhere(
       earlier,
       plan,

@@ -1,0 +1,47 @@
+{{- include "homeostat.defaults" . -}}
+{{- /* For an agent: it reads what a case file has, and may propose. Nothing binds or aggregates it. */ -}}
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: {{ .Release.Namespace }}-{{ include "homeostat.name" . }}-proposer
+  labels: {{- include "homeostat.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [homeostat.dev]
+    resources: [healingproposals]
+    verbs: [create, get, list]
+  - apiGroups: [homeostat.dev]
+    resources: [healingactions, healingpolicies, incidents]
+    verbs: [get, list]
+  - apiGroups: [""]
+    resources: [namespaces, pods/log]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [configmaps, events, persistentvolumeclaims, pods, resourcequotas, services]
+    verbs: [get, list]
+  - apiGroups: [apps]
+    resources: [controllerrevisions, daemonsets, deployments, replicasets, statefulsets]
+    verbs: [get, list]
+  - apiGroups: [argoproj.io]
+    resources: [rollouts]
+    verbs: [get, list]
+  - apiGroups: [autoscaling]
+    resources: [horizontalpodautoscalers]
+    verbs: [get, list]
+  - apiGroups: [batch]
+    resources: [cronjobs, jobs]
+    verbs: [get, list]
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices]
+    verbs: [get, list]
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [httproutes]
+    verbs: [get, list]
+  - apiGroups: [metrics.k8s.io]
+    resources: [pods]
+    verbs: [get, list]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses, networkpolicies]
+    verbs: [get, list]
+  - apiGroups: [traefik.io]
+    resources: [ingressroutes]
+    verbs: [get, list]
