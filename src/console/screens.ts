@@ -221,8 +221,8 @@ const wholeLinesOf = ({ reader }: ScreenData, found: AnyIncident) => {
   return Promise.all((errors ?? []).flatMap((error) => reader.wholeLine?.(workload, error) ?? []));
 };
 
-const hasCaseFiles = ({ reader, settings }: ScreenData): boolean =>
-  reader.caseFile !== undefined && !settings.hidesValues;
+const caseFileOffer = ({ reader, settings }: ScreenData) =>
+  reader.caseFile && !settings.hidesValues ? ({ hasCaseFile: true } as const) : undefined;
 
 const incident: Screen<'incident'> = async (data, { namespace, name, live: wanted, ...params }) => {
   const { reader, settings } = data;
@@ -260,13 +260,13 @@ const incident: Screen<'incident'> = async (data, { namespace, name, live: wante
     extras: { ...extrasOf(found), fix },
     ...(live && { live }),
     ...(wholeLines.length > 0 && { wholeLines }),
-    ...(hasCaseFiles(data) && { hasCaseFile: true }),
+    ...caseFileOffer(data),
   };
 };
 
 const caseFile: Screen<'case-file'> = async (data, id) => ({
   text:
-    (hasCaseFiles(data) && (await data.reader.caseFile?.(id))) ||
+    (caseFileOffer(data) && (await data.reader.caseFile?.(id))) ||
     absent('the case file', 'NotRecorded', 'Only a live cluster has case files.', null),
 });
 

@@ -3,6 +3,7 @@
 import { readFile } from 'node:fs/promises';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
+import type { Part } from '../../src/console/model/parts.ts';
 import type { ServiceMap } from '../../src/console/model/service-map.ts';
 import { findingView } from '../../src/console/views/finding.ts';
 import { POOL_DEADLOCK } from '../fixtures/console/findings.ts';
@@ -213,6 +214,27 @@ describe('the Incident screen', () => {
       fileName: download.suggestedFilename(),
       markdown: await readFile(await download.path(), 'utf8'),
     }).toEqual(DETAIL.postMortem);
+  });
+
+  it('exports the case file, or says why it cannot', async () => {
+    const offering = (text: Part<string>): FixtureViews => ({
+      ...FULL,
+      incident: { ...FULL.incident, hasCaseFile: true },
+      'case-file': { text },
+    });
+    await open(SCREENS.incident, offering({ value: '# Case file' }));
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      button('Export case file').click(),
+    ]);
+    expect(await readFile(await download.path(), 'utf8')).toBe('# Case file');
+
+    const message = 'You may not list Incidents.';
+    server.update(
+      offering({ missing: { what: 'it', reason: 'Forbidden', message, command: null } }),
+    );
+    await button('Export case file').click();
+    await page.getByRole('alert').filter({ hasText: message }).waitFor();
   });
 
   it('draws a wait-for cycle and an interleaving, accessibly and as text only', async () => {

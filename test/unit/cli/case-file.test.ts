@@ -13,16 +13,22 @@ const { objects, logs } = shop();
 
 const transportOf = (refusals: readonly Refusal[] = []) =>
   new CannedTransport(
-    objects.map((each) => ({ in: CASE_TYPES.find(({ kind }) => kind === each.kind)?.resource ?? '', object: each })),
+    objects.map((each) => ({
+      in: CASE_TYPES.find(({ kind }) => kind === each.kind)?.resource ?? '',
+      object: each,
+    })),
     [{ path: /metrics\.k8s\.io/, code: 404, message: 'no such API' }, ...refusals],
     {
       '/api/v1/namespaces/shop': object('Namespace', 'shop'),
       '/api/v1/namespaces/shop/pods/web-a/log': logs['web-a/current'],
-      '/apis/authentication.k8s.io/v1/selfsubjectreviews': { status: { userInfo: { username: 'alice' } } },
+      '/apis/authentication.k8s.io/v1/selfsubjectreviews': {
+        status: { userInfo: { username: 'alice' } },
+      },
     },
   );
 
-const run = (...args: readonly string[]) => say(transportOf(), ['case-file', ...args, '-n', 'shop']);
+const run = (...args: readonly string[]) =>
+  say(transportOf(), ['case-file', ...args, '-n', 'shop']);
 
 it('prints the same file for an Incident, its workload and its pod, as text and as JSON', async () => {
   const text = caseFileText(JSON.parse((await run('incident/web-1', '-o', 'json')).out));
@@ -39,17 +45,30 @@ it('leaves out logs and values with --no-quotes', async () => {
 });
 
 it('names an Incident that does not exist', async () => {
-  expect(await run('incident/none')).toMatchObject({ code: 1, out: '', complaint: expect.stringContaining('none') });
+  expect(await run('incident/none')).toMatchObject({
+    code: 1,
+    out: '',
+    complaint: expect.stringContaining('none'),
+  });
 });
 
 it.each([
   ['exports it', 'web-1', {}, [], { value: expect.stringContaining('eco-mode') }],
   ['says that its Incident is gone', 'none', {}, [], { missing: { reason: 'NotFound' } }],
   ['says that the user may not', 'web-1', {}, [/incidents/], { missing: { reason: 'Forbidden' } }],
-  ['keeps it from who gets no values', 'web-1', { hidesValues: true }, [], { missing: { reason: 'NotRecorded' } }],
+  [
+    'keeps it from who gets no values',
+    'web-1',
+    { hidesValues: true },
+    [],
+    { missing: { reason: 'NotRecorded' } },
+  ],
 ])('the console %s', async (_, name, more, paths, text) => {
   const transport: unknown = transportOf(paths.map((path) => ({ path, code: 403, message: 'no' })));
-  const cluster = new Cluster(transport as Cluster['transport'], { namespace: 'default', server: '' });
+  const cluster = new Cluster(transport as Cluster['transport'], {
+    namespace: 'default',
+    server: '',
+  });
   const backend = liveBackend(cluster, { ...SETTINGS, operatorUrl: null, isWatching: false });
   onTestFinished(() => backend.close());
   const source = { reader: backend.reader({}), settings: { ...backend.settings, ...more } };

@@ -13,7 +13,7 @@ import { isFrame, type ParsedError, parseLog } from '../../../base/domain/teleme
 import { withoutData } from '../../../base/domain/telemetry/logs/quote/without-data.ts';
 import { INVISIBLE, TIMESTAMP } from '../../../base/domain/telemetry/logs/records.ts';
 import { classText, logQuote } from '../../../base/domain/telemetry/quotation.ts';
-import { shortened } from './wording.ts';
+import { listed, shortened } from './wording.ts';
 
 interface TimedLine {
   readonly atMs: UnixMs;
@@ -55,8 +55,9 @@ interface Setting {
 interface Entry {
   readonly line: number;
   readonly parts: readonly string[];
-  readonly error?: ParsedError | undefined;
-  readonly status?: number | undefined;
+  readonly error: ParsedError | undefined;
+  /** 0 if it is no request. */
+  readonly status: number;
 }
 
 interface Group {
@@ -92,6 +93,22 @@ export const linesOf = (log: string): readonly TimedLine[] =>
       return Number.isNaN(atMs) ? [] : [{ atMs, text: line.slice(stamp.length) }];
     });
 
+/** Returns the lines that continue a message, up to its stack trace. */
+const detailsIn = (following: readonly string[]): readonly string[] => {
+  const lines = following.slice(0, MAX.details);
+  const end = lines.findIndex((text) => text.trim() === '' || isFrame(text));
+  return lines
+    .slice(0, end < 0 ? undefined : end)
+    .map((text) => (text.startsWith(' ') ? text : splitLine(text).message));
+};
+
+/** A stack trace is summed up by its message and its innermost cause. */
+const partsOf = (first: string, lines: readonly string[], start: number, error?: ParsedError) => [
+  first,
+  ...(error?.isException ? error.context.slice(-1) : detailsIn(lines.slice(1))),
+  ...(error ? [error.reason, ...detailsIn(lines.slice(error.line - start + 1))] : []),
+];
+
 const entriesOf = (texts: readonly string[]): readonly Entry[] => {
   const { messages, errors, responses } = parseLog(texts);
   const statuses = new Map(responses.map(({ line, status }) => [line, status]));
@@ -99,29 +116,33 @@ const entriesOf = (texts: readonly string[]): readonly Entry[] => {
   const errorsAt = new Map(errors.map((error) => [error.line, error]));
   const starts = [...new Set([...firsts.keys(), ...statuses.keys()])].sort((a, b) => a - b);
   return starts.map((line, index) => {
-    const [whole = '', ...rest] = texts.slice(line, starts[index + 1]);
-    const error = [whole, ...rest].map((_, offset) => errorsAt.get(line + offset)).find(Boolean);
-    const status = statuses.get(line) || Number(STATUS_FIELD.exec(whole)?.[1]) || undefined;
-    const request = status === undefined ? undefined : REQUEST.exec(whole)?.slice(1).join(' ');
-    const first = firsts.get(line) || (status === undefined ? whole : '');
-    // A stack trace is summed up by its innermost cause. Another message may go on in plain lines.
-    const further = error?.isException
-      ? error.context.slice(-1)
-      : rest.filter((text) => text.trim() !== '' && !isFrame(text)).slice(0, MAX.details);
-    const parts = new Set([first, ...further, error?.reason ?? ''].map((text) => text.trim()));
-    const isRequestOnly = request !== undefined && error === undefined;
-    return { line, parts: isRequestOnly ? [request] : [...parts].filter(Boolean), error, status };
+    const lines = texts.slice(line, starts[index + 1]);
+    const [whole = ''] = lines;
+    const error = lines.map((_, offset) => errorsAt.get(line + offset)).find(Boolean);
+    const status = statuses.get(line) || Number(STATUS_FIELD.exec(whole)?.[1]) || 0;
+    const request = status === 0 ? '' : (REQUEST.exec(whole)?.slice(1).join(' ') ?? '');
+    const first = firsts.get(line) || (status === 0 ? whole : '');
+    // Of a request that went well, the path says enough.
+    const isRoutine = request !== '' && error === undefined && status < 400;
+    const parts = [request, ...(isRoutine ? [] : partsOf(first, lines, line, error))];
+    return {
+      line,
+      error,
+      status,
+      parts: [...new Set(parts.map((text) => text.trim()))].filter(Boolean),
+    };
   });
 };
 
-/** Errors that begin alike often differ only at their end, so their class and last words must agree too. */
+/** Failures that begin alike often differ only at their end, so their class and last words must agree too. */
 const groupsOf = (entries: readonly Entry[]): readonly Group[] => {
   const byKind = new Map<string, Group[]>();
   for (const entry of entries) {
     const { parts, error, status } = entry;
     const words = wordsIn(parts[0]?.slice(0, MAX.part).replaceAll('/', ' ') ?? '');
-    const ending = error && [error.classes[0], wordsIn(error.reason.slice(-60)).slice(-2)];
-    const groups = byKind.getOrInsertComputed([status, ending, words[0]].join(), () => []);
+    const reason = error?.reason ?? (status >= 400 ? parts[1] : undefined) ?? '';
+    const kind = [status, error?.classes[0], wordsIn(reason.slice(-60)).slice(-2), words[0]];
+    const groups = byKind.getOrInsertComputed(kind.join(), () => []);
     const group = groups.slice(-MAX.similar).find((each) => isAlike(each.words, words));
     if (group === undefined) groups.push({ words, entries: [entry] });
     else {
@@ -139,26 +160,21 @@ const quoteOfEntry = ({ parts }: Entry): string =>
 const textOf = (entry: Entry, whole: string, isWithheld: boolean): string | undefined => {
   const { error, status } = entry;
   const level = levelNamed(fieldsOf(whole)?.level) ?? splitLine(whole).level;
-  const head = [
-    level === 'info' ? '' : (level ?? (error && 'error')),
-    status && `status ${status}`,
-  ];
   const quote = isWithheld ? '' : quoteOfEntry(entry);
-  if (/\p{L}{2}/u.test(quote))
-    return [...head, logQuote(shortened(quote, MAX.quote))].filter(Boolean).join(' ');
-  return (
-    error &&
-    [...head, `(${classText(error.classes[0] ?? 'text not shown')})`].filter(Boolean).join(' ')
-  );
+  const said = /\p{L}{2}/u.test(quote)
+    ? logQuote(shortened(quote, MAX.quote))
+    : error && `(${classText(error.classes[0] ?? 'text not shown')})`;
+  const severity = level !== 'info' && (level ?? (error && 'error'));
+  return said && listed([severity, status > 0 && `status ${status}`, said], ' ');
 };
 
 const responsesOf = (entries: readonly Entry[], timeOf: (entry: Entry) => UnixMs) => {
   const periods: { fromMs: UnixMs; counts: Map<number, number> }[] = [];
-  const requests = entries.filter(({ status = 0 }) => status >= 100 && status < 600);
+  const requests = entries.filter(({ status }) => status >= 100 && status < 600);
   const steps = Map.groupBy(requests, (each) => Math.floor(timeOf(each) / PERIOD_MS));
   let lastClasses = '';
   for (const [step, own] of steps) {
-    const statuses = own.map(({ status = 0 }) => status);
+    const statuses = own.map(({ status }) => status);
     const classes = [...new Set(statuses.map((each) => Math.floor(each / 100)))].sort().join();
     if (classes !== lastClasses) periods.push({ fromMs: step * PERIOD_MS, counts: new Map() });
     lastClasses = classes;
@@ -196,7 +212,7 @@ const ranksOf = (all: readonly Candidate[], { sinceMs, hasEnded }: Setting) => {
   const oldestFirst = all.toSorted((a, b) => a.firstMs - b.firstMs);
   const frequentFirst = all.toSorted((a, b) => b.count - a.count);
   const fails = ({ last, lastMs }: Candidate): boolean =>
-    (last.error !== undefined || (last.status ?? 0) >= 400) &&
+    (last.error !== undefined || last.status >= 400) &&
     (hasEnded || lastMs >= sinceMs - ONSET_MARGIN_MS);
   const orders = [
     { start: 0, step: 1.5, list: newestFirst.filter(fails) },

@@ -37,6 +37,9 @@ export const createdMsOf = (raw: unknown): number =>
 export const statusesOf = (pod: unknown): readonly unknown[] =>
   ['containerStatuses', 'initContainerStatuses'].flatMap((field) => listAt(pod, 'status', field));
 
+export const hasSucceeded = (status: unknown): boolean =>
+  at(status, 'state', 'terminated', 'exitCode') === 0;
+
 export const templateOf = ({ raw, pods }: Pick<Member, 'raw' | 'pods'>): unknown =>
   at(raw, 'spec', 'template') ?? at(raw, 'spec', 'jobTemplate', 'spec', 'template') ?? pods[0];
 
@@ -62,10 +65,14 @@ export const ownerIn = (facts: CaseObjects): ((key: string) => string) => {
 const endedRecently = (status: unknown, state: string, { sinceMs }: CaseObjects): boolean =>
   (timeAt(status, state, 'terminated', 'finishedAt') ?? 0) > sinceMs - LEAD_MS;
 
-const isUnwell = (pod: KubeObject, facts: CaseObjects): boolean =>
-  textAt(pod, 'status', 'phase') !== 'Succeeded' &&
-  (textAt(podCondition(pod, 'Ready'), 'status') !== 'True' ||
-    statusesOf(pod).some((status) => endedRecently(status, 'lastState', facts)));
+const isUnwell = (pod: KubeObject, facts: CaseObjects): boolean => {
+  const phase = textAt(pod, 'status', 'phase');
+  const hasEnded = (state: string): boolean =>
+    statusesOf(pod).some((status) => endedRecently(status, state, facts));
+  // A pod that has ended stays for days.
+  if (phase === 'Succeeded' || phase === 'Failed') return phase === 'Failed' && hasEnded('state');
+  return textAt(podCondition(pod, 'Ready'), 'status') !== 'True' || hasEnded('lastState');
+};
 
 export const podsSelectedBy = (service: KubeObject, facts: CaseObjects): readonly KubeObject[] => {
   const matchLabels = textsAt(service, 'spec', 'selector');
@@ -149,11 +156,10 @@ export const membersOf = (facts: CaseObjects): readonly Member[] => {
 /** The runs of a container whose logs say something about the fault. */
 const runsOf = (status: unknown, facts: CaseObjects, isInit: boolean) => {
   const is = (state: string): boolean => at(status, 'state', state) !== undefined;
-  const hasSucceeded = at(status, 'state', 'terminated', 'exitCode') === 0;
   if (is('terminated'))
-    return hasSucceeded && !endedRecently(status, 'state', facts)
+    return hasSucceeded(status) && !endedRecently(status, 'state', facts)
       ? []
-      : [{ previous: false, hasEnded: true, share: hasSucceeded && isInit ? 0.2 : 1 }];
+      : [{ previous: false, hasEnded: true, share: hasSucceeded(status) && isInit ? 0.2 : 1 }];
   const hasPrevious = is('running')
     ? endedRecently(status, 'lastState', facts)
     : at(status, 'lastState', 'terminated') !== undefined;

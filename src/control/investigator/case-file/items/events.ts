@@ -62,8 +62,10 @@ export const eventLanes = (facts: CaseFacts): readonly Lane[] => {
       };
     });
   return [...Map.groupBy(events, ({ member }) => member)].map(([member, own]) => {
-    // The same Event of two replicas differs in their addresses.
-    const groups = Map.groupBy(own, ({ text }) => text.replace(/\d+(?:\.\d+){3}(?::\d+)?/g, ''));
+    // The same Event of two replicas differs in their addresses and generated names.
+    const groups = Map.groupBy(own, ({ text }) =>
+      text.replace(/\d+(?:\.\d+){3}|-[b-df-hj-np-tv-z\d]{5}\b/g, ''),
+    );
     const lines = [...groups.values()].flatMap((same, age) => {
       const [newest] = same;
       if (newest === undefined) return [];

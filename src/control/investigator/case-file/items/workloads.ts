@@ -3,7 +3,7 @@
 
 import { maskedLines, quoteOf } from '../../../../base/domain/telemetry/log-text.ts';
 import { logQuote, withoutQuotes } from '../../../../base/domain/telemetry/quotation.ts';
-import { wholeMib } from '../../../../base/domain/text/format.ts';
+import { counted, wholeMib } from '../../../../base/domain/text/format.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import type { KubeObject } from '../../../../kubernetes/client/resource.ts';
 import { filteredMessage } from '../../../../kubernetes/objects/foreign-text.ts';
@@ -20,7 +20,7 @@ import {
   timeAt,
 } from '../../../../kubernetes/objects/raw-json.ts';
 import { type CaseFacts, keyOf, type Member, ofKind } from '../facts.ts';
-import { createdMsOf, nearest, statusesOf, templateOf } from '../members.ts';
+import { createdMsOf, hasSucceeded, nearest, statusesOf, templateOf } from '../members.ts';
 import type { Lane } from '../shares.ts';
 import { clockText, compact, listed, settingText, shortened } from '../wording.ts';
 
@@ -98,7 +98,7 @@ const containerText = (status: unknown, usage: unknown, scene: Scene): string =>
       `running since ${clockAt(scene, status, 'state', 'running', 'startedAt')}`,
     at(status, 'state', 'waiting') && `waiting in ${textAt(status, 'state', 'waiting', 'reason')}`,
     end && endText(end, scene),
-    restarts > 0 && `${restarts} restarts`,
+    restarts > 0 && counted(restarts, 'restart'),
     lastEnd && `before that ${endText(lastEnd, scene)}`,
     bytes && `uses ${wholeMib(bytes)} and ${Math.round(1_000 * (cores ?? 0))}m CPU`,
   ]);
@@ -120,8 +120,7 @@ const podText = (pod: KubeObject, scene: Scene): string => {
       'usage',
     );
   const isDoneInit = (status: unknown): boolean =>
-    at(status, 'state', 'terminated', 'exitCode') === 0 &&
-    listAt(pod, 'status', 'initContainerStatuses').includes(status);
+    hasSucceeded(status) && listAt(pod, 'status', 'initContainerStatuses').includes(status);
   const head = listed([
     textAt(pod, 'status', 'phase'),
     ready &&
@@ -180,8 +179,9 @@ const settingsText = (container: unknown, { member }: Scene): string => {
     if (from) return `${name} from ${textAt(from, 'name')}/${textAt(from, 'key')}`;
     return at(each, 'value') ? `${name}=${value(`env[${name}].value`, at(each, 'value'))}` : [];
   });
+  const sources = listAt(container, 'envFrom').map((each) => `variables from ${compact(each)}`);
   const settings = listed(
-    [command.length > 0 && `runs ${value('args', command)}`, ...variables],
+    [command.length > 0 && `runs ${value('args', command)}`, ...sources, ...variables],
     ' ',
   );
   return settings && `Container ${textAt(container, 'name')} ${settings}`;
@@ -205,9 +205,15 @@ const laneOf = (scene: Scene): Lane => {
     .filter((job) => raw !== undefined && controllerOf(job)?.uid === raw.metadata.uid)
     .sort((a, b) => createdMsOf(b) - createdMsOf(a));
   const template = templateOf(member);
-  const [containers = [], masked = []] = [template, maskedTemplate(template)].map((each) =>
-    listAt(each, 'spec', 'containers'),
-  );
+  const unfinished = listAt(pods[0], 'status', 'initContainerStatuses')
+    .filter((status) => !hasSucceeded(status))
+    .map((status) => at(status, 'name'));
+  const [containers = [], masked = []] = [template, maskedTemplate(template)].map((each) => [
+    ...listAt(each, 'spec', 'initContainers').filter((init) =>
+      unfinished.includes(at(init, 'name')),
+    ),
+    ...listAt(each, 'spec', 'containers'),
+  ]);
   const morePods = pods.length > MAX.pods && `${MAX.pods} of its ${pods.length} pods follow`;
   const own = [
     ...containers.map((each, index) => setupText(each, masked[index], scene)),
@@ -216,7 +222,10 @@ const laneOf = (scene: Scene): Lane => {
     volumesText(at(maskedTemplate(pods[0] ?? template), 'spec')),
   ];
   const lines = [
-    { object: key, text: listed([raw ? stateText(raw, scene) : 'Was not read', morePods]) },
+    {
+      object: key,
+      text: listed([raw ? stateText(raw, scene) : counted(pods.length, 'pod'), morePods]),
+    },
     ...jobs.slice(0, MAX.jobs).map((job) => ({ object: keyOf(job), text: stateText(job, scene) })),
     ...pods.slice(0, MAX.pods).map((pod) => ({ object: keyOf(pod), text: podText(pod, scene) })),
     ...own.filter(Boolean).map((text) => ({ object: key, text })),
