@@ -12,6 +12,7 @@ import {
   at,
   countAt,
   listAt,
+  marksOf,
   textAt,
   textsAt,
   timeAt,
@@ -25,11 +26,7 @@ export const LEAD_MS = 900_000;
 const RELEASE = 'app.kubernetes.io/instance';
 const KINDS: readonly string[] = WATCHED_KINDS.map(({ kind }) => kind);
 
-export const isMarked = (raw: unknown): boolean =>
-  forbidsLogQuotes({
-    labels: textsAt(raw, 'metadata', 'labels'),
-    annotations: textsAt(raw, 'metadata', 'annotations'),
-  });
+export const isMarked = (raw: unknown): boolean => forbidsLogQuotes(marksOf(raw));
 
 export const createdMsOf = (raw: unknown): number =>
   timeAt(raw, 'metadata', 'creationTimestamp') ?? 0;
