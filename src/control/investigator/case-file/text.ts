@@ -47,7 +47,7 @@ export const caseFileText = (file: CaseFile): string => {
     ),
     ...GUIDE,
     ...lines,
-    '\n## Menu: choose one entry by its id. A fix runs only after a person has approved it',
+    '\n## Menu: choose one entry by its id. A fix runs only after a user has approved it',
     ...menu.map(entryLine),
   ].join('\n');
 };
