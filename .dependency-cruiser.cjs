@@ -94,7 +94,12 @@ const MAY_IMPORT = {
   'control/healing': [...BELOW_CONTROLLERS, 'control/gitops', 'theory', 'analysis'],
   'control/scaling': [...BELOW_CONTROLLERS, 'control/gitops', 'theory'],
   'control/quorum': ['base/credential-file.ts', ...BELOW_CONTROLLERS, 'theory', 'analysis'],
-  'control/investigator': [...BELOW_CONTROLLERS, 'control/healing', 'analysis/signals/logs'],
+  'control/investigator': [
+    ...BELOW_CONTROLLERS,
+    'control/healing',
+    'analysis/signals/logs',
+    'base/credential-file.ts',
+  ],
   'control/notifications': [
     'base/domain',
     'api',
@@ -312,6 +317,7 @@ module.exports = {
         path: PURE,
         pathNot: [
           '^src/(kubernetes/cache/watches|control/(quorum/adapters|gitops/hosts|notifications))/',
+          '^src/control/investigator/endpoint/client\\.ts$',
           CODECS,
         ],
       },

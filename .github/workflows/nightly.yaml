@@ -84,6 +84,7 @@ jobs:
           - surge
           - rules
           - growth
+          - llama
           - scenario
           - rig
           - rest

@@ -18,6 +18,7 @@ import { crashLogSchema } from './incident-crash.ts';
 import { incidentDiagnosisSchema, observationFields } from './incident-diagnosis.ts';
 import { incidentHarmSchema } from './incident-harm.ts';
 import { investigationSchema } from './incident-investigation.ts';
+import { modelCallsSchema } from './incident-model-calls.ts';
 import { occurrencesSchema } from './incident-occurrences.ts';
 import { incidentPlotSchema } from './incident-plot.ts';
 import { problemsSchema } from './incident-problems.ts';
@@ -452,6 +453,7 @@ export const incidentStatusSchema = z.object({
   source: incidentSourceSchema.optional(),
   gitBaseline: gitBaselineSchema.optional(),
   suspension: incidentSuspensionSchema.optional(),
+  modelCalls: modelCallsSchema.optional(),
   plot: incidentPlotSchema.optional(),
   timeline: incidentTimelineSchema.optional(),
   notices: mapOf(z.string().max(63), toldSchema, 16)

@@ -25,6 +25,7 @@ import {
   kubeconfigEndpoint,
 } from '../kubernetes/client/transport/kubeconfig.ts';
 import { GIT_SETTINGS } from './git-settings.ts';
+import { MODEL_SETTINGS } from './model-settings.ts';
 import { POLLING_SETTINGS } from './polling-settings.ts';
 import { QUORUM_SETTINGS } from './quorum-settings.ts';
 import { SENDER_SETTINGS } from './sender-settings.ts';
@@ -234,6 +235,7 @@ export const SETTINGS = {
   },
   ...QUORUM_SETTINGS,
   ...GIT_SETTINGS,
+  ...MODEL_SETTINGS,
   singleProcessOomKill: {
     schema: z.enum(['true', 'false']).transform((text) => text === 'true'),
     default: 'true',
@@ -409,6 +411,10 @@ const CROSS_CHECKS: readonly ((config: Config) => string | null)[] = [
   ({ argocdKubeconfig, argocdDestinations }) =>
     argocdKubeconfig !== '' && argocdDestinations.length === 0
       ? `${row('argocdKubeconfig')}\n  needs ${flagOf('argocdDestinations')}, which says which Applications deploy to this cluster`
+      : null,
+  ({ modelUrl, modelName }) =>
+    modelUrl !== '' && modelName === ''
+      ? `${row('modelUrl')}\n  needs ${flagOf('modelName')}`
       : null,
   ({ otlpInFlight, otlpMaxBody }) =>
     otlpInFlight >= otlpMaxBody

@@ -74,6 +74,11 @@ export const observeLoop = (metrics: Metrics, onFenced: () => void): LoopObserve
   decided: (result, reason) => metrics.decisions.inc({ result, reason }),
   ended: (action, phase) => metrics.actions.inc({ action, phase }),
   notified: (format, result) => metrics.notices.inc({ format, result }),
+  modelCalled: (result, tokens) => {
+    metrics.modelCalls.inc({ result });
+    for (const [type, count] of Object.entries(tokens ?? {}))
+      metrics.modelTokens.inc({ type }, count);
+  },
   scaling: (rows) => {
     metrics.wantedReplicas.reset();
     for (const { wanted, ...labels } of rows) metrics.wantedReplicas.set(labels, wanted);

@@ -45,6 +45,7 @@ import { loopLookups } from './manager/loop-lookups.ts';
 import { PeerDirectory } from './manager/peer-directory.ts';
 import { shardEvents } from './manager/shards/fence.ts';
 import { runTerm } from './manager/term.ts';
+import { modelEndpoint } from './model.ts';
 import { createNotifications, type Notifications } from './notifications.ts';
 import {
   observeEvidence,
@@ -228,6 +229,7 @@ const createLoop = (
       ...(notifications.notifier && { notifier: notifications.notifier }),
       ...(config.gitRepositories === '' ? {} : { git: gitHostsOf(config, log) }),
       ...logs,
+      model: modelEndpoint(config, access.transport),
       observer: observeLoop(metrics, () => fenced.abort()),
     },
     loopOptions(config),

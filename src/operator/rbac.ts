@@ -476,6 +476,15 @@ export const rbac = {
       { apiGroups: OWN, resources: ['healingactions'] },
     ].map((rule) => ({ ...rule, verbs: ['list'], why: FOR_NODE_MEMORY })),
   ),
+  /** In each watched namespace, with `model.url`. */
+  model: merged([
+    {
+      apiGroups: ['discovery.k8s.io'],
+      resources: ['endpointslices'],
+      verbs: ['list'],
+      why: 'The case file for the model endpoint.',
+    },
+  ]),
   /** In each watched namespace, with `rbac.configMaps`. */
   configMaps: merged([
     {

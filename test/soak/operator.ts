@@ -15,6 +15,7 @@ import { actions as remedies } from '../../src/control/healing/actions/index.ts'
 import { MigrationLogReader } from '../../src/control/healing/actions/undo/data/migration-logs.ts';
 import { Executor } from '../../src/control/healing/execute/executor.ts';
 import type { HealingPorts } from '../../src/control/healing/ports.ts';
+import type { ModelEndpoint } from '../../src/control/investigator/endpoint/ports.ts';
 import type { Notifier } from '../../src/control/notifications/mail-room.ts';
 import { createDatabases } from '../../src/control/quorum/adapters/databases.ts';
 import { Ingest } from '../../src/ingestion/otlp/ingest.ts';
@@ -71,6 +72,7 @@ export interface Surroundings {
   /** What `rbac.rollback` lets it read without `readPodLogs`. If both are missing, no log can be read. */
   readonly readMigrationLog?: HealingPorts['readPodLog'];
   readonly singleProcessOomKill?: boolean;
+  readonly model?: ModelEndpoint | undefined;
 }
 
 /** Gives an operator other surroundings, such as ones that record what it sends. */
@@ -190,6 +192,7 @@ export class Operator {
         ...(around.git && { git: around.git }),
         ...(around.readLog && { readLog: around.readLog }),
         ...(around.readPodLog && { readPodLog: around.readPodLog }),
+        model: around.model,
         denials: () => [],
         detectorFailures: () => engine.failures(),
       },

@@ -34,6 +34,7 @@ export const chartRbac: Generator = {
       ['config-map-rules.yaml', rulesYaml(rbac.configMaps)],
       ['everywhere-rules.yaml', rulesYaml(rbac.everywhere)],
       ['gitops-rules.yaml', rulesYaml(rbac.gitops)],
+      ['model-rules.yaml', rulesYaml(rbac.model)],
       ['node-metrics-rules.yaml', rulesYaml(rbac.nodeMetrics)],
       ['node-pod-rules.yaml', rulesYaml(rbac.nodePods)],
       ['own-namespace-rules.yaml', rulesYaml(rbac.own)],

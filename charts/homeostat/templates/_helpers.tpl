@@ -117,6 +117,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- with .Values.otlp.tls.clientCASecret }}{{ $mounts = append $mounts (dict "volume" "otlp-client-ca" "secret" . "folder" "client-ca" "only" "ca.crt") }}{{ end -}}
 {{- with .Values.otlp.auth.existingSecret }}{{ $mounts = append $mounts (dict "volume" "otlp-senders" "secret" . "folder" "senders") }}{{ end -}}
 {{- with .Values.notices.existingSecret }}{{ $mounts = append $mounts (dict "volume" "notices" "secret" . "folder" "notices") }}{{ end -}}
+{{- with and .Values.model.url .Values.model.existingSecret }}{{ $mounts = append $mounts (dict "volume" "model" "secret" . "folder" "model" "only" "token") }}{{ end -}}
 {{- with .Values.quorum.existingSecret }}{{ $mounts = append $mounts (dict "volume" "quorum" "secret" . "folder" "quorum") }}{{ end -}}
 {{- with .Values.gitops.existingSecret }}{{ $mounts = append $mounts (dict "volume" "git" "secret" . "folder" "git") }}{{ end -}}
 {{- with .Values.gitops.argocd.existingSecret }}{{ $mounts = append $mounts (dict "volume" "argocd" "secret" . "folder" "argocd") }}{{ end -}}
@@ -152,6 +153,15 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- include "homeostat.shardChecks" . -}}
 {{- if and .Values.gitops.argocd.existingSecret (not .Values.gitops.argocd.destinations) -}}
 {{- fail "gitops.argocd.existingSecret needs gitops.argocd.destinations: the name or address by which Argo CD knows this cluster" -}}
+{{- end -}}
+{{- with .Values.model -}}
+{{- if and .url (not .name) -}}
+{{- fail "model.url needs model.name: the model to ask there" -}}
+{{- end -}}
+{{- $timeout := include "homeostat.milliseconds" .timeout | float64 -}}
+{{- if or (lt $timeout 1000.0) (gt $timeout 300000.0) -}}
+{{- fail "model.timeout must be from 1s to 5m" -}}
+{{- end -}}
 {{- end -}}
 {{- $variables := list "HOMEOSTAT_POD_NAME" "HOMEOSTAT_POD_IP" -}}
 {{- range .Values.extraEnv -}}

@@ -126,6 +126,17 @@ spec:
             {{- if .Values.notices.existingSecret }}
             - --notices=/etc/homeostat/notices/receivers.yaml
             {{- end }}
+            {{- with .Values.model }}
+            {{- if .url }}
+            - {{ printf "--model-url=%s" .url | quote }}
+            - {{ printf "--model-name=%s" .name | quote }}
+            - --model-daily-calls={{ .dailyCalls }}
+            - --model-timeout={{ .timeout }}
+            {{- if .existingSecret }}
+            - --model-token-file=/etc/homeostat/model/token
+            {{- end }}
+            {{- end }}
+            {{- end }}
             {{- if .Values.quorum.existingSecret }}
             - --quorum-access=/etc/homeostat/quorum
             {{- end }}

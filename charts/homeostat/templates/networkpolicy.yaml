@@ -1,6 +1,6 @@
 {{- include "homeostat.defaults" . -}}
 {{- /*
-  Ingress only: the addresses of the API server, of databases and of notification receivers are not known here.
+  Ingress only: the addresses of the API server, of databases, of notification receivers and of a model are not known here.
   Probes and port-forwards come from the pod's own node, which no NetworkPolicy blocks. The uninstall Job is not
   selected, and connects only to the API server and to fenced members.
 */ -}}

@@ -20,6 +20,9 @@ rules:
   {{- if .Values.rbac.configMaps }}
   {{- .Files.Get "files/config-map-rules.yaml" | trim | nindent 2 }}
   {{- end }}
+  {{- if .Values.model.url }}
+  {{- .Files.Get "files/model-rules.yaml" | trim | nindent 2 }}
+  {{- end }}
   {{- if .Values.readPodLogs }}
   # An Incident quotes the errors of crashed or failing containers.
   - apiGroups: [""]

@@ -3,6 +3,12 @@ import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom
 
 type MakeGauge = <L extends string>(name: string, help: string, labels: readonly L[]) => Gauge<L>;
 
+type MakeCounter = <L extends string>(
+  name: string,
+  help: string,
+  labels: readonly L[],
+) => Counter<L>;
+
 const shardGauges = (gauge: MakeGauge) => ({
   shardNamespaces: gauge(
     'homeostat_shard_namespaces',
@@ -40,6 +46,19 @@ const checkpointGauges = (gauge: MakeGauge) => ({
     'homeostat_checkpoint_timestamp_seconds',
     'When this process last wrote a checkpoint; 0 if it never has.',
     [],
+  ),
+});
+
+const modelCounters = (counter: MakeCounter) => ({
+  modelCalls: counter(
+    'homeostat_model_calls_total',
+    'Calls to the model endpoint by result: Proposed, or the failures InvalidAnswer, TimedOut, RateLimited, Refused, Unreachable, Error.',
+    ['result'],
+  ),
+  modelTokens: counter(
+    'homeostat_model_tokens_total',
+    'Tokens that the model endpoint has reported, by type: prompt, completion.',
+    ['type'],
   ),
 });
 
@@ -87,6 +106,7 @@ export const createMetrics = () => {
     ...quorumGauges(gauge),
     ...shardGauges(gauge),
     ...checkpointGauges(gauge),
+    ...modelCounters(counter),
     incidents: counter('homeostat_incidents_total', 'Incidents that entered a state.', ['state']),
     evidence: counter('homeostat_evidence_total', 'Evidence by detector and class.', [
       'detector',

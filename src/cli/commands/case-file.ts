@@ -24,12 +24,24 @@ export const caseFile: Subcommand = {
     ['Start from a workload, with or without an incident', 'case-file deploy/web -n shop'],
   ],
   more: 'It has at most 24,000 characters, covers one namespace, and is read with your permissions. It quotes filtered log lines and the values of settings, and never a Secret.',
-  options: [['--no-quotes', 'read no logs, and leave out all quotes and the values of settings']],
+  options: [
+    ['--no-quotes', 'read no logs, and leave out all quotes and the values of settings'],
+    [
+      '--request <model>',
+      'print the exact body that would be sent to this model. The operator leaves out what it may not read: logs without `readPodLogs`, ConfigMaps without `rbac.configMaps`',
+    ],
+  ],
   run: async (asked) => {
     const cluster = await asked.cluster();
     const request = await requestOf(cluster, objectSaid(asked.args));
     const quotes = asked.options['quotes'] !== false;
     const file = await readCaseFile(cluster, { ...request, quotes }, asked.now);
+    const model = asked.options['request'];
+    if (typeof model === 'string') {
+      const { modelRequest } = await import('../../control/investigator/endpoint/request.ts');
+      const body = modelRequest(file, model);
+      return { data: body, print: (page) => page.line(JSON.stringify(body)) };
+    }
     const { caseFileText } = await import('../../control/investigator/case-file/text.ts');
     return {
       data: file,

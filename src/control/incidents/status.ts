@@ -28,6 +28,7 @@ export type IncidentReport = Pick<IncidentStatus, 'state' | 'reason'> &
       | 'closedAt'
       | 'observedGeneration'
       | 'notices'
+      | 'modelCalls'
       | 'plot'
       | 'source'
       | 'gitBaseline'

@@ -5,6 +5,7 @@
  */
 
 import type { Incident, IncidentStatus, Told, Violation } from '../../api/incident.ts';
+import type { ModelCall } from '../../api/incident-model-calls.ts';
 import type { IncidentPlot } from '../../api/incident-plot.ts';
 import type { IncidentSource } from '../../api/incident-source.ts';
 import { GROUP, VERSION } from '../../api/scalars.ts';
@@ -180,6 +181,28 @@ export const recordPlot = (
   metadata: Incident['metadata'],
   plot: IncidentPlot,
 ): Promise<ApiReply> => mergeStatus(cluster, metadata, { plot });
+
+/**
+ * Replaces the calls to the model; with a `resourceVersion`, only in that version of the Incident. Returns whether they
+ * are stored: an outdated CRD drops them silently.
+ */
+export const recordModelCalls = async (
+  cluster: ClusterPort,
+  metadata: Pick<Incident['metadata'], 'name' | 'namespace' | 'uid'> & { resourceVersion?: string },
+  modelCalls: readonly ModelCall[],
+): Promise<boolean> => {
+  const { name, namespace, uid, resourceVersion } = metadata;
+  const reply = await cluster.send({
+    ...INCIDENTS,
+    namespace,
+    name,
+    verb: 'patch',
+    patchType: 'merge',
+    subresource: 'status',
+    body: { metadata: { uid, resourceVersion }, status: { modelCalls } },
+  });
+  return reply.kind === 'ok' && at(reply.body, 'status', 'modelCalls') !== undefined;
+};
 
 /** Replaces the baseline of a suspension. */
 export const recordGitBaseline = (

@@ -49,6 +49,7 @@ import { HistoryCleaner } from '../../control/incidents/expiry.ts';
 import { IncidentPlots } from '../../control/incidents/plots.ts';
 import { isUnresolved } from '../../control/incidents/status.ts';
 import { unwatchedTasks } from '../../control/incidents/unwatched.ts';
+import { ModelCaller } from '../../control/investigator/endpoint/caller.ts';
 import { ProposalController } from '../../control/investigator/proposals/controller.ts';
 import { NotificationController } from '../../control/notifications/controller.ts';
 import { QuorumController } from '../../control/quorum/controller.ts';
@@ -148,6 +149,7 @@ export class Loop {
   readonly #releases: ReleaseVerdicts | undefined;
   readonly #background: BackgroundTasks;
   readonly #notices: NotificationController;
+  readonly #model: ModelCaller | undefined;
   #term: Term | null = null;
   #round: Promise<void> | null = null;
 
@@ -242,6 +244,7 @@ export class Loop {
     this.#releases = options.comparesReleases === true ? new ReleaseVerdicts(ports) : undefined;
     this.#background = this.#createBackgroundTasks();
     this.#notices = new NotificationController(ports, options.operatorNamespace);
+    this.#model = ports.model && new ModelCaller(ports, ports.model);
     ports.analysis.onEvidence((evidence) => {
       const withholds = withholdsIn(ports.state);
       this.#evidenceStore.add(evidence.map((each) => withheldEvidence(each, withholds)));
@@ -298,6 +301,7 @@ export class Loop {
     await this.#term?.takeover.idle();
     await this.#runner.idle();
     await this.#notices.idle();
+    await this.#model?.idle();
   }
 
   async #run(): Promise<void> {
@@ -354,6 +358,7 @@ export class Loop {
     this.#scaling.round(watched, signal);
     await this.#healing.round(watched, signal);
     this.#notices.round(signal);
+    this.#model?.round(signal);
     this.#verifications?.round(watched, signal);
     // Hundreds of statuses and deletions may be due at once: no leak waits until they are written.
     const background = this.#background.round(watched, signal);

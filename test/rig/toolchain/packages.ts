@@ -70,6 +70,16 @@ const patroni: PackageSources = {
   ],
 };
 
+/** With what test/rig/llama needs to download and convert a model. */
+const llama: PackageSources = {
+  conda: [
+    ['llama.cpp', '9222', 'cpu_mkl_h261e0c4_0'],
+    ['python', '3.15.1', 'h6e52b48_100_cp315'],
+    ['gguf', '0.17.1', 'pyhc364b38_1'],
+    ['huggingface_hub', '0.31.4', 'pyhd8ed1ab_0'],
+  ],
+};
+
 /** Returns the packages of each program that has any in these releases. */
 export const packagesOf = ({ kubernetes, etcd }: Releases) =>
   ({
@@ -90,6 +100,7 @@ export const packagesOf = ({ kubernetes, etcd }: Releases) =>
     patroni,
     postgres: patroni,
     java: conda('openjdk', '25.0.2', 'h1602c4f_26'),
+    'llama-server': llama,
     actionlint: conda('actionlint', '1.7.12', 'h8bc977c_0'),
     shellcheck: conda('shellcheck', '0.11.0', 'ha770c72_1'),
     syft: conda('syft', '1.44.0', 'hfc2019e_0'),

@@ -22,6 +22,7 @@ export const gitopsBinaries: readonly BinaryName[] = [
   ...(['source-controller', 'kustomize-controller', 'helm-controller'] as const),
   ...(['argo-cd', 'redis-server', 'valkey-server', 'keda', 'gitea', 'helm3'] as const),
   'argocd-applicationset-controller',
+  'llama-server',
   ...(['patroni', 'postgres', 'java', 'legacy-tracing', 'legacy-tracing-client'] as const),
 ];
 

@@ -31,6 +31,14 @@ describe('readConfig', () => {
     expect(Object.keys(config).sort()).toEqual(Object.keys(SETTINGS).sort());
   });
 
+  it('calls no model by default, and refuses one without a name or with a password in its URL', () => {
+    expect(readConfig([], { OPENAI_BASE_URL: 'http://llama/v1' }).modelUrl).toBe('');
+    expect(problemOf(['--model-url=http://llama/v1'])).toContain('--model-name');
+    expect(problemOf(['--model-url=http://me:hunter2@llama/v1'])).not.toContain('hunter2');
+    expect(problemOf(['--model-daily-calls=0'])).toContain('--model-daily-calls');
+    expect(problemOf(['--model-timeout=6m'])).toContain('--model-timeout');
+  });
+
   it('takes the variable, and the flag before the variable', () => {
     const environment = { HOMEOSTAT_MAX_MODE: 'DryRun', HOMEOSTAT_OTLP_MAX_BODY: '1Mi' };
     expect(readConfig([], environment).maxMode).toBe('DryRun');

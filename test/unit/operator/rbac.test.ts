@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe, expect, it } from 'vitest';
 import { actions } from '../../../src/control/healing/actions/index.ts';
+import { CASE_TYPES } from '../../../src/control/investigator/case-file/gather.ts';
 import { OPTIONAL, WATCHED } from '../../../src/kubernetes/cache/cluster-state.ts';
 import { type Grant, LEASE_NAME, rbac } from '../../../src/operator/rbac.ts';
 
@@ -25,6 +26,16 @@ describe('rbac', () => {
         !['list', 'watch'].every((verb) => isGranted(everywhere, group, resource, verb)),
     );
     expect(missing).toEqual([]);
+  });
+
+  it('adds for the model endpoint only what a case file lists, but not ConfigMaps', () => {
+    const missing = CASE_TYPES.filter(
+      ({ group, resource }) => !isGranted(rbac.watched, group, resource, 'list'),
+    );
+    expect(missing.map(({ resource }) => resource).sort()).toEqual([
+      'configmaps',
+      ...rbac.model.flatMap(({ resources }) => resources),
+    ]);
   });
 
   it('holds every rule of every action', () => {

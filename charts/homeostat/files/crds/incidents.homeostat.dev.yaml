@@ -2861,6 +2861,46 @@ spec:
                     - held
                     - resumeCommand
                   description: Set while a rollback or a revert of this Incident keeps Argo CD or Flux suspended.
+                modelCalls:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      time:
+                        type: string
+                        maxLength: 40
+                        pattern: ^[0-9]{4}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,9})?Z$
+                        format: date-time
+                        description: When the call began.
+                      reason:
+                        type: string
+                        enum:
+                          - FixFailed
+                          - NoFix
+                          - CauseNotConfirmed
+                        description: Why it was made.
+                      evidence:
+                        type: string
+                        maxLength: 64
+                        description: Digest of the evidence. Only another one gets a call.
+                      result:
+                        type: string
+                        enum:
+                          - Proposed
+                          - InvalidAnswer
+                          - TimedOut
+                          - RateLimited
+                          - Refused
+                          - Unreachable
+                          - Error
+                        description: "Proposed: the answer is a HealingProposal. Otherwise the operator's log says more. Unset while the call lasts, or if the leader changed meanwhile."
+                    required:
+                      - time
+                      - reason
+                      - evidence
+                  maxItems: 3
+                  x-kubernetes-list-type: atomic
+                  description: The calls to the operator's model endpoint, each recorded before it is made.
                 plot:
                   type: object
                   properties:

@@ -20,6 +20,8 @@ export const HEAL = 'homeostat.dev/heal';
 export const NO_ROLLBACK = 'homeostat.dev/no-rollback';
 /** Label or annotation of a pod, workload or namespace: its errors are shown by class alone. Any value but `false` counts. */
 export const NO_LOG_QUOTES = 'homeostat.dev/no-log-quotes';
+/** Namespace annotation: with exactly `true`, the operator sends case files of this namespace to its model endpoint. */
+export const ASK_MODEL = 'homeostat.dev/ask-model';
 /** Annotation of a pod: growth of its containers up to this amount of memory is no leak. */
 export const EXPECTED_MEMORY = 'homeostat.dev/expected-memory' as const;
 /** Annotation of a workload: the queues that it consumes, by name or as `metric{label="value"}`, separated by commas. */
