@@ -6,7 +6,7 @@ import { timeSchema } from './scalars.ts';
 /** How often the model endpoint is called for one Incident. */
 export const MAX_MODEL_CALLS = 3;
 
-export const MODEL_RESULTS = [
+const MODEL_RESULTS = [
   'Proposed',
   'InvalidAnswer',
   'TimedOut',

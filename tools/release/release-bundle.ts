@@ -7,6 +7,10 @@ import type { TarEntry } from '../image/tar.ts';
 
 const root = join(import.meta.dirname, '../..');
 const LICENSE = /^((un)?licen[cs]e|notice|copying)/i;
+/** The licenses of libraries that a package has copied into its own files. */
+const COPIED: Readonly<Record<string, readonly string[]>> = {
+  'node_modules/openai': ['src/_vendor/partial-json-parser/LICENSE', 'src/internal/qs/LICENSE.md'],
+};
 
 /** Makes the bundled program report this version, in place of the one in src/base/version.ts. */
 export const stampVersion = (version: string): Plugin => ({
@@ -55,7 +59,8 @@ export const licenseFiles = async (
       .map(({ name }) => name);
     // Some packages, such as rfc6902, have their copyright notice only in the README.
     const notice = names.some((name) => LICENSE.test(name)) ? LICENSE : /^readme/i;
-    for (const name of names.filter((each) => each === 'package.json' || notice.test(each))) {
+    const files = names.filter((each) => each === 'package.json' || notice.test(each));
+    for (const name of [...files, ...(COPIED[folder] ?? [])]) {
       const path = join(folder.slice(folder.indexOf('node_modules')), name);
       entries.push({ path, from: join(root, folder, name) });
     }
