@@ -57,7 +57,7 @@ const claimFields = {
     .min(1)
     .max(MAX.sentence)
     .describe("The model's explanation. It is shown as plain text, and as unconfirmed."),
-  advice: z.string().max(MAX.advice).optional().describe("The model's advice for a person."),
+  advice: z.string().max(MAX.advice).optional().describe("The model's advice for a user."),
 };
 
 export const healingProposalSpecSchema = immutable(

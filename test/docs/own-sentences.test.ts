@@ -68,6 +68,7 @@ const FORMATTING: Allowance = {
   'control/incidents/concurrency-drawing.ts': 1,
   'control/incidents/text/time.ts': 1,
   'control/incidents/text/words.ts': 1,
+  'control/notifications/content.ts': 1,
   'control/notifications/formats/slack-text.ts': 1,
   'control/notifications/formats/teams.ts': 1,
 };

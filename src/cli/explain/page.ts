@@ -43,6 +43,9 @@ const section = (page: Page, title: string, texts: readonly Span[]): void => {
     page.beside(MARGIN, index === 0 ? [{ strong: title }] : [], text);
 };
 
+const proposalLines = ({ status: { proposals = [] } }: IncidentFacts): readonly Span[] =>
+  proposals.map(modelNoteText).flatMap(({ lead, quotes }) => [{ warn: lead }, ...quotes]);
+
 const symptomLines = ({ symptoms }: IncidentDiagnosis): readonly string[] =>
   [...Map.groupBy(symptoms, ({ workload }) => workload)].map(
     ([workload, rows]) => `${workload}: ${rows.map(({ detector }) => detector).join(', ')}`,
@@ -118,8 +121,7 @@ export const printIncident = (
     section(page, 'Symptoms', symptomLines(diagnosis));
     section(page, 'Checks', quorum === undefined ? checkLines(diagnosis) : []);
   }
-  for (const { lead, quotes } of (status.proposals ?? []).map(modelNoteText))
-    section(page, 'Proposal', [{ warn: lead }, ...quotes]);
+  section(page, 'Proposals', proposalLines(facts));
   const checked = observationsOf(status.investigation);
   if (checked.length > 0) page.line();
   printObservations(page, { strong: 'Checked' }, checked, MARGIN);

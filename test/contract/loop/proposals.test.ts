@@ -15,7 +15,8 @@ import { CannedTransport, say as runPlugin } from '../../unit/cli/canned-cluster
 import { backendStage } from './backend-stage.ts';
 import { configMap, deployment, installed, upgrade } from './chart-stage.ts';
 import { factsOn, propose } from './proposal-stage.ts';
-import { BAD, GOOD, ours, RevertStage } from './revert-stage.ts';
+import { BAD, GOOD, MAPS, ours, RevertStage } from './revert-stage.ts';
+import { trialStage, withTraffic } from './trial-stage.ts';
 
 const steps = (more: object = {}) => [
   { name: 'undo', revert: { healthyFor: '20s' }, ...more },
@@ -107,7 +108,10 @@ it('refuses what is stale, outside the menu or too much, and lets no note hold b
   ];
   await stage.run(200, () => stage.incident.state === 'Escalated');
   expect(statuses.map((status) => status().reason ?? status().result)).toEqual([
-    ...['Stale', 'Stale', 'Stale', 'NotOnMenu', 'NoIncident', 'NoRemedy'],
+    ...Array(3).fill('Stale'),
+    'NotOnMenu',
+    'NoIncident',
+    'NoRemedy',
     ...Array(5).fill('Noted'),
     'TooMany',
   ]);
@@ -175,6 +179,39 @@ it("shows a model's words apart and inert, and pages although its request waits"
     expect(out).toMatch(/Not confirmed.*Reason: ".*urgent/s);
     expect(out).not.toContain('\x1b[2J');
   }
+});
+
+it.each([
+  ['raise-limit:deployment/web/app/memory', 'raise'],
+  ['undo:deployment/web', 'undo'],
+])('cures by %s although nothing points to it', async (entry, step) => {
+  const stage = await trialStage({
+    others: ['front', 'db'],
+    policy: { actions: steps().filter(({ name }) => name === step) },
+    prepare: ({ server }: RevertStage) => installProposers(server),
+    adjust: ({ spec: { template } }: Json) => {
+      const [container] = template.spec.containers;
+      // The simulated kubelet resizes only pods with both limits.
+      container.resources.limits.cpu = '500m';
+      container.volumeMounts = [{ name: 'settings', mountPath: '/etc/web' }];
+      template.spec.volumes = [{ name: 'settings', configMap: { name: 'web' } }];
+    },
+  });
+  onTestFinished(() => stage.kill());
+  const traffic = await withTraffic(stage);
+  if (step === 'undo') {
+    stage.edit({ LOG: 'b' });
+    await stage.run(1_000);
+  }
+  const isCured = () => step === 'undo' && stage.get(MAPS).data.LOG === 'a';
+  traffic.respond = ({ limits }) => ({ fails: limits.memory === '256Mi' && !isCured() });
+  await (await stage.run(120, () => stage.incident)).run(30);
+  expect(stage.records).toEqual([]);
+  const status = propose(stage, entry);
+  await stage.run(120, () => status()?.action);
+  expect(status()).toMatchObject({ result: 'Accepted' });
+  await stage.decide();
+  expect(status()).toMatchObject({ verdict: 'Effective' });
 });
 
 /** An edit of the ConfigMap makes the new pods crash. */

@@ -2093,7 +2093,7 @@ spec:
                       advice:
                         type: string
                         maxLength: 800
-                        description: The model's advice for a person.
+                        description: The model's advice for a user.
                     required:
                       - name
                       - entry

@@ -24,7 +24,7 @@ export interface ChoiceInput {
 }
 
 /** What the last pass knows of the fault of an Incident. */
-export interface OpenFault {
+export interface PlannedFault {
   readonly assessedCase: AssessedCase;
   inputs(): readonly ChoiceInput[];
 }
@@ -32,7 +32,7 @@ export interface OpenFault {
 /** Called in each pass, after the ladder has had its turn. There is no fault if the Incident can get no fix now. */
 export type AfterLadder = (
   incident: Incident,
-  fault: OpenFault | undefined,
+  fault: PlannedFault | undefined,
   signal: AbortSignal,
 ) => Promise<void>;
 

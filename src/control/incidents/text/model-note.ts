@@ -4,7 +4,7 @@
 import type { ModelNote } from '../../../api/healing-proposal.ts';
 
 const CHOICES: Readonly<Record<string, string>> = {
-  person: 'says that a person must act',
+  person: 'says that manual intervention is needed',
   nothing: 'says that nothing is needed',
 };
 

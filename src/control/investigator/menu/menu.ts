@@ -54,7 +54,7 @@ export interface MenuEntry {
 }
 
 const WITHOUT_FIX: readonly MenuEntry[] = [
-  { id: 'person', text: 'A person must act: no other entry ends the fault.' },
+  { id: 'person', text: 'Manual intervention is needed: no other entry ends the fault.' },
   { id: 'nothing', text: 'Nothing is needed: this is no fault, or it ends by itself.' },
 ];
 

@@ -31,7 +31,7 @@ export const answerSchema = z.strictObject({
     .string()
     .max(MAX.advice)
     .nullable()
-    .describe('What a person should do or check, or null.'),
+    .describe('What a user should do or check, or null.'),
 });
 
 export type ModelAnswer = z.output<typeof answerSchema>;

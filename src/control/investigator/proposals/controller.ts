@@ -25,7 +25,7 @@ import { readAdmission } from '../../change/approval/read-decision.ts';
 import type { ActionRunner } from '../../healing/execute/action-runner.ts';
 import { TRANSIENT_REASONS } from '../../healing/execute/protocol/approval.ts';
 import { Submissions } from '../../healing/execute/submissions.ts';
-import type { AfterLadder, OpenFault } from '../../healing/plan/model-requests.ts';
+import type { AfterLadder, PlannedFault } from '../../healing/plan/model-requests.ts';
 import { Refusals, refusalKey } from '../../healing/plan/refusals.ts';
 import type { HealingOptions, HealingPorts } from '../../healing/ports.ts';
 import { proposalsFor } from '../../incidents/model-notes.ts';
@@ -104,7 +104,7 @@ export class ProposalController {
   async #submit(
     { metadata, spec }: HealingProposal,
     fix: MenuFix,
-    fault: OpenFault,
+    fault: PlannedFault,
     signal: AbortSignal,
   ): Promise<Obstacle | undefined> {
     const offer = offerFor(fix, fault, this.#ports.remedies);

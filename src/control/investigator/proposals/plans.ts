@@ -23,7 +23,7 @@ import {
 import { ruleAgainst } from '../../healing/diagnose/restart/rules.ts';
 import type { TrialSubject } from '../../healing/diagnose/restart/trial-context.ts';
 import { restartFactsOf, type TrialFacts } from '../../healing/diagnose/restart/verdict.ts';
-import type { ChoiceInput, OpenFault } from '../../healing/plan/model-requests.ts';
+import type { ChoiceInput, PlannedFault } from '../../healing/plan/model-requests.ts';
 import { plansFor } from '../../healing/plan/planner.ts';
 import type { Offer, PlanInput, Remedy } from '../../healing/plan/remedy.ts';
 import { limitedBySymptoms } from '../../healing/plan/weak-symptoms.ts';
@@ -171,7 +171,7 @@ const problemFor = (input: ChoiceInput, fix: MenuFix): PlanInput | Obstacle => {
 const offerOf = (
   input: ChoiceInput,
   fix: MenuFix,
-  { assessedCase }: OpenFault,
+  { assessedCase }: PlannedFault,
   remedies: readonly Remedy[],
 ): Offer | Obstacle => {
   const problem = problemFor(input, fix);
@@ -202,7 +202,7 @@ const offerOf = (
 /** Returns the plans of the first policy that has any, or else why the first has none. */
 export const offerFor = (
   fix: MenuFix,
-  fault: OpenFault,
+  fault: PlannedFault,
   remedies: readonly Remedy[],
 ): Offer | Obstacle => {
   if (fault.assessedCase.symptoms.every((each) => isLoneShift(each.outage) || isReportOnly(each)))

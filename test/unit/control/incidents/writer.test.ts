@@ -130,6 +130,8 @@ it('is the only code that addresses Incidents, besides what reads or deletes the
       'control/incidents/expiry.ts',
       'control/incidents/retention.ts',
       'control/incidents/writer.ts',
+      // It reads them for a case file.
+      'control/investigator/case-file/gather.ts',
       // The type of the resources that have a status.
       'kubernetes/client/write-status.ts',
       // It reads one, to verify a revert.

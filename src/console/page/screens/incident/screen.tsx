@@ -257,6 +257,13 @@ const Lead = (incident: WithLog) => {
 const logLineOf = ({ extras, live }: IncidentView): string | undefined =>
   (extras?.investigation?.errors[0] && extras.log) ?? live?.log?.tellingLine ?? extras?.log;
 
+const Proposals = ({ extras }: { extras: IncidentView['extras'] }) =>
+  extras?.proposals ? (
+    <Card title="Proposed by a model">
+      <ModelNotes proposals={extras.proposals} />
+    </Card>
+  ) : null;
+
 const Incident = ({ incident, view }: { incident: IncidentDetail; view: IncidentView }) => {
   const { live, extras } = view;
   const { diagnosis, guards } = incident;
@@ -269,11 +276,7 @@ const Incident = ({ incident, view }: { incident: IncidentDetail; view: Incident
       {extras?.investigation && (
         <Investigation {...extras.investigation} wholeLines={view.wholeLines ?? []} />
       )}
-      {extras?.proposals && (
-        <Card title="Proposed by a model">
-          <ModelNotes proposals={extras.proposals} />
-        </Card>
-      )}
+      <Proposals extras={extras} />
       {live?.log && <Log {...live.log} />}
       <div class="columns">
         <div class="stack">
