@@ -6,11 +6,19 @@ import { onTestFinished } from 'vitest';
 import { textAt } from '../../src/kubernetes/objects/raw-json.ts';
 import { PATIENCE_MS } from '../patience.ts';
 
-/** Starts the server, until the test ends. @param args for Node: the script, `mcp`, and its flags */
-export const mcpClient = async (args: readonly string[], options: ClientOptions = {}) => {
+/**
+ * Starts the server, until the test ends.
+ * @param args for Node: the script, `mcp`, and its flags
+ * @param onFinished a concurrent test must give that of its context
+ */
+export const mcpClient = async (
+  args: readonly string[],
+  options: ClientOptions = {},
+  onFinished = onTestFinished,
+) => {
   const client = new Client({ name: 'test', version: '0.0.0' }, options);
   const patience = { timeout: PATIENCE_MS };
-  onTestFinished(() => client.close());
+  onFinished(() => client.close());
   await client.connect(
     new StdioClientTransport({ command: process.execPath, args: [...args] }),
     patience,
@@ -22,10 +30,17 @@ export const mcpClient = async (args: readonly string[], options: ClientOptions 
     );
     return { isError, text: textAt(content[0], 'text') };
   };
-  /** Returns the JSON of the result's block, and `isError`. */
+  /** Returns the JSON of the result's block, `isError`, and the case file if there is one. */
   const call = async (name: string, input: Record<string, unknown> = {}) => {
     const { isError, text } = await callRaw(name, input);
-    return { isError, ...JSON.parse(text.split('\n')[2] ?? '') };
+    const [, , json = '', ...lines] = text.split('\n');
+    const caseFile = lines
+      .slice(
+        0,
+        lines.findIndex((line) => line.startsWith('</')),
+      )
+      .join('\n');
+    return { isError, ...JSON.parse(json), ...(caseFile && { caseFile }) };
   };
   return { client, call, callRaw };
 };

@@ -10,7 +10,9 @@ import { differencesOf } from '../../control/healing/actions/undo/revert/differe
 import { storedEntry } from '../../control/healing/actions/undo/revert/value-store.ts';
 import { guardedActions } from '../../control/registered.ts';
 import {
+  type ApprovalRequest,
   approvalObject,
+  type Decision,
   isPendingRequest,
   requestOf,
 } from '../../kubernetes/objects/approval-request.ts';
@@ -72,25 +74,29 @@ const readerOf = (cluster: ModelledCluster): Reader => {
   };
 };
 
-const writersOf = ({ server }: ModelledCluster): Writers => ({
+export const decideAsVisitor = (
+  { server }: ModelledCluster,
+  request: ApprovalRequest,
+  said: { readonly decision: Decision; readonly reason?: string },
+): void => {
+  const approval = approvalObject(request, { ...said, approver: VISITOR });
+  const name = `${approval.metadata.generateName}${server.peek(KINDS.approvals).length}`;
+  server.put(KINDS.approvals, { ...approval, metadata: { ...approval.metadata, name } });
+};
+
+const writersOf = (cluster: ModelledCluster): Writers => ({
   decide: async ({ request, decision, reason }) => {
-    const action = server.find(KINDS.actions, request);
+    const action = cluster.server.find(KINDS.actions, request);
     const current = requestOf('healingaction', action);
     if (!isPendingRequest(action) || current.id !== request.id) return STALE;
-    const approval = approvalObject(current, {
-      decision,
-      approver: VISITOR,
-      ...(reason && { reason }),
-    });
-    const name = `${approval.metadata.generateName}${server.peek(KINDS.approvals).length}`;
-    server.put(KINDS.approvals, { ...approval, metadata: { ...approval.metadata, name } });
+    decideAsVisitor(cluster, current, { decision, ...(reason && { reason }) });
     return { outcome: 'done', message: '', command: null };
   },
   pause: async () => ({ outcome: 'refused', ...NO_PAUSE }),
   resume: async () => ({ outcome: 'refused', ...NO_PAUSE }),
 });
 
-const backendOf = (
+export const backendOf = (
   cluster: ModelledCluster,
   program: string,
   traceUrl: string | null,
@@ -109,12 +115,15 @@ const backendOf = (
   revision: () => cluster.server.nowMs(),
 });
 
+export const startShop = (asked: Asked): Promise<ModelledCluster> =>
+  ModelledCluster.afterBadDeploy(asked.now, (message, keys) =>
+    asked.progress(`${message}: ${keys?.error ?? ''}`, true),
+  );
+
 /** Serves the console, and lets the model's time pass until that ends. @throws Failure */
 export const openModelledCluster = async (asked: Asked): Promise<Answer> => {
   const { port, traceUrl } = consoleOptionsOf(asked);
-  const cluster = await ModelledCluster.afterBadDeploy(asked.now, (message, keys) =>
-    asked.progress(`${message}: ${keys?.error ?? ''}`, true),
-  );
+  const cluster = await startShop(asked);
   const answer = await serveConsole(backendOf(cluster, asked.program, traceUrl), {
     port,
     subject: 'a modelled cluster with a bad deploy',

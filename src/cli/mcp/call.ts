@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One call of a tool: what it may use, and how its failures become errors that say what to do. */
+import type { Clock } from '../../base/domain/runtime/clock.ts';
 import { redact } from '../../base/domain/text/redact.ts';
 import { HomeostatError } from '../../base/errors.ts';
 import { systemClock } from '../../base/instrumentation/system-clock.ts';
@@ -13,7 +14,7 @@ import type { Asked } from '../subcommand.ts';
 import { liveBackend } from '../ui/live.ts';
 import type { OperatorOptions } from '../ui/options.ts';
 import { explainFailure } from '../ui/remedies.ts';
-import { readOnly } from './read-only.ts';
+import { type Consent, readOnly } from './read-only.ts';
 import { readable } from './readable.ts';
 
 /** The data that a tool is about could not be read. */
@@ -32,31 +33,51 @@ export const required = <T>({ value, missing }: Part<T>): T => {
   return value;
 };
 
-/** Nothing is kept from one call to the next but the connection, and nothing is read between calls. */
+type Source = { reader: Reader; settings: ConsoleSettings };
+
+/** What stands in for the cluster, the machine's clock and the operator's query routes in the demo. */
+export interface Simulation {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  source(): Source;
+}
+
+export interface ServerOptions extends OperatorOptions, Consent {
+  readonly simulation?: Simulation | undefined;
+}
+
+export const SIMULATED =
+  'This shop is simulated. No cluster is contacted, and commands do not work on it: a simulated user approves a proposal while wait_for_verdict runs.';
+
+/** Calls share only the connection, and nothing is read between them. */
 export class Call {
-  readonly operator: OperatorOptions;
+  readonly options: ServerOptions;
+  readonly clock: Clock;
+  readonly signal: AbortSignal;
   readonly #asked: Asked;
-  readonly #signal: AbortSignal;
   #cluster: Cluster | null = null;
 
-  constructor(asked: Asked, operator: OperatorOptions, signal: AbortSignal) {
+  constructor(asked: Asked, options: ServerOptions, signal: AbortSignal) {
     this.#asked = asked;
-    this.operator = operator;
-    this.#signal = signal;
+    this.options = options;
+    this.clock = options.simulation?.clock ?? systemClock;
+    this.signal = signal;
   }
 
   /**
    * The console's read model. Without a namespace: all, or that of the context if the user may not read all.
    * @throws ApiError if the cluster does not respond
    */
-  async source(named: string | undefined): Promise<{ reader: Reader; settings: ConsoleSettings }> {
+  async source(named: string | undefined): Promise<Source> {
     const { cluster: connect, namespace, program } = this.commandLine(named);
     const cluster = await connect();
+    const { simulation, operatorNamespace, operatorUrl } = this.options;
+    if (simulation) return simulation.source();
     // Also gives a credential plugin more time than the read model does.
     const mayReadAll = await isAllowed(cluster, { verb: 'list', type: KINDS.incidents });
     const scope = namespace ?? (mayReadAll ? null : cluster.namespace);
-    const options = { ...this.operator, program, traceUrl: null, scope, isWatching: false };
-    const backend = liveBackend(cluster, options);
+    const options = { operatorNamespace, operatorUrl, program, traceUrl: null, scope };
+    const backend = liveBackend(cluster, { ...options, isWatching: false });
     return { reader: backend.reader({}), settings: { ...backend.settings, hidesValues: true } };
   }
 
@@ -70,7 +91,8 @@ export class Call {
       );
     const namespace = named ?? only;
     const cluster = async (): Promise<Cluster> => {
-      this.#cluster = readOnly(await this.#asked.cluster({}), this.#signal);
+      const whole = this.options.simulation?.cluster ?? (await this.#asked.cluster({}));
+      this.#cluster = readOnly(whole, this.signal, this.options);
       return this.#cluster.in(namespace ?? this.#cluster.namespace);
     };
     return {
@@ -80,7 +102,7 @@ export class Call {
       ...more,
       namespace,
       program,
-      now: systemClock.wallMs(),
+      now: this.clock.wallMs(),
       progress: () => undefined,
       cluster,
       contexts,
@@ -97,7 +119,8 @@ export class Call {
       );
     const context = this.#cluster?.context ?? null;
     const named = context === 'in-cluster' ? null : context;
-    return { data: readable({ context, ...data }, named), isError };
+    const simulated = this.options.simulation ? SIMULATED : null;
+    return { data: readable({ simulated, context, ...data }, named), isError };
   }
 
   #explained(error: unknown): { reason: string; message: string; command?: string | null } {

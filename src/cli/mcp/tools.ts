@@ -17,31 +17,8 @@ import { readClusterObjects } from '../verify/cluster-objects.ts';
 import { manifestsInText } from '../verify/documents.ts';
 import { generalGaps } from '../verify/result.ts';
 import { verifyInput } from '../verify/run.ts';
-import { type Call, required } from './call.ts';
-
-/** A tool, whose `run` is given only arguments that `input` has accepted. */
-export interface Tool {
-  readonly name: string;
-  readonly description: string;
-  readonly input: z.ZodObject;
-  readonly run: (args: never, call: Call) => Promise<object>;
-}
-
-const tool = <Shape extends z.ZodRawShape>(
-  name: string,
-  description: string,
-  shape: Shape,
-  run: (args: z.output<z.ZodObject<Shape>>, call: Call) => Promise<object>,
-): Tool => ({ name, description, input: z.strictObject(shape), run });
-
-const NAME = '[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?';
-const objectName = z.string().regex(new RegExp(`^${NAME}$`), 'must be the name of an object');
-const anyNamespace = objectName
-  .optional()
-  .describe('Only this namespace. By default all, or the one that this server is limited to.');
-const oneNamespace = objectName
-  .optional()
-  .describe("By default the namespace of this server's -n flag, or of the kubeconfig context.");
+import { required } from './call.ts';
+import { anyNamespace, objectName, oneNamespace, type Tool, tool, workloadName } from './tool.ts';
 
 const STATUS_INCIDENTS = 10;
 /** The search blocks the server, and clients usually give up after a minute. */
@@ -164,10 +141,7 @@ const whyTool = tool(
   'Who scaled, restarted or rolled out a workload, what changed before its Incidents, what was refused, and why: Homeostat, HPA, KEDA, VPA, the kubelet and users. Newest first.',
   {
     namespace: oneNamespace,
-    workload: z
-      .string()
-      .regex(new RegExp(`^([a-z]{1,20}/)?${NAME}$`), 'must be NAME or KIND/NAME, in lower case')
-      .describe('Such as web, statefulset/db or pod/web-5d9c7b6f4-x2x1z.'),
+    workload: workloadName,
     since: z
       .string()
       .regex(/^[1-9][0-9]{0,3}[smhd]$/, 'must be a duration such as 90m, 12h or 2d')
@@ -175,7 +149,7 @@ const whyTool = tool(
       .describe('How far back to look, such as 90m, 12h or 2d.'),
   },
   async ({ namespace, workload, since }, call) => {
-    const { operatorUrl, operatorNamespace } = call.operator;
+    const { operatorUrl, operatorNamespace } = call.options;
     const options = { since, logs: false, operator: operatorUrl ?? operatorNamespace };
     const { data } = await why.run(call.commandLine(namespace, { args: [workload], options }));
     const { deeds, ...rest } = data as { readonly deeds: unknown };
@@ -261,7 +235,7 @@ const scan = tool(
   ({ namespace }, call) => scanCluster(call.commandLine(namespace, { options: { logs: false } })),
 );
 
-/** All tools, in the order in which they are listed. */
+/** The tools that remember nothing, in the order in which they are listed. */
 export const TOOLS: readonly Tool[] = [
   status,
   listIncidents,

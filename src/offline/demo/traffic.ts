@@ -85,3 +85,13 @@ export const tracesOf = (
   }));
   return new TextEncoder().encode(JSON.stringify({ resourceSpans })).buffer;
 };
+
+/** Returns a pod's log, with the node's timestamps. The shop logs only its start and its errors. */
+export const logOf = (pod: ModelObject, nowMs: UnixMs): string => {
+  const startMs = Date.parse(pod.metadata.creationTimestamp);
+  const length = hasBug(pod) ? (nowMs - startMs) / 1_000 : 0;
+  const errors = Array.from({ length }, () => 'ERROR GET /items TypeError: price is undefined');
+  return ['INFO listening on port 8080', ...errors]
+    .map((text, second) => `${new Date(startMs + 1_000 * second).toISOString()} ${text}\n`)
+    .join('');
+};

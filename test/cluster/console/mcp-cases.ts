@@ -51,6 +51,7 @@ const listsAndCalls = async (scene: Scene): Promise<void> => {
     service_graph: graph,
     verify: await call('verify'),
     scan: await call('scan'),
+    case_file: await call('case_file', { incident: name }),
   };
   expect(tools.map((each) => [each.name, each.annotations?.readOnlyHint])).toEqual(
     Object.keys(results).map((each) => [each, true]),
@@ -69,6 +70,7 @@ const listsAndCalls = async (scene: Scene): Promise<void> => {
     service_graph: { selection: 'focus', nodes: some({ kind: 'database' }) },
     verify: { workloads: [{ workload: { name: 'web' } }], faults: [] },
     scan: { isError: false, scanned: { namespace } },
+    case_file: { isError: false, caseFile: expect.stringContaining(name) },
   });
   expect(JSON.stringify(graph.nodes).toLowerCase()).toContain(HOSTILE.toLowerCase());
   expect((await callRaw('service_graph')).text.match(/<\//g)).toHaveLength(1);

@@ -4,6 +4,7 @@ import * as fc from 'fast-check';
 import { expect, onTestFinished, vi } from 'vitest';
 import { Cluster } from '../../../src/cli/cluster.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
+import { investigationTools } from '../../../src/cli/mcp/investigation.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';
 import type { Asked } from '../../../src/cli/subcommand.ts';
 import { EventMemory } from '../../../src/kubernetes/cache/event-memory.ts';
@@ -62,7 +63,7 @@ const USER = {
   '/apis/authentication.k8s.io/v1/selfsubjectreviews': { status: { userInfo: { username: 'a' } } },
 };
 
-/** Calls every tool of the MCP server, and `get_incident` for each Incident. */
+/** Calls every tool of the MCP server, and `get_incident` and `case_file` for each Incident. */
 export const mcpResults = (stage: OutageStage, workload: string) => {
   const transport: unknown = transportOf(stage);
   const cluster = async () =>
@@ -76,8 +77,10 @@ export const mcpResults = (stage: OutageStage, workload: string) => {
   } as unknown as Asked;
   const operator = { operatorNamespace: 'homeostat-system', operatorUrl: null };
   const incidents = stage.incidents.map(({ metadata: { name } }) => ({ namespace: 'shop', name }));
-  const calls = TOOLS.flatMap(({ name, input, run }) =>
-    (({ get_incident: incidents, why: [{ workload }] })[name] ?? [{}]).map((args) => {
+  const files = incidents.map(({ name }) => ({ incident: name }));
+  const argsOf = { get_incident: incidents, case_file: files, why: [{ workload }] };
+  const calls = [...TOOLS, ...investigationTools({})].flatMap(({ name, input, run }) =>
+    (argsOf[name as keyof typeof argsOf] ?? [{}]).map((args) => {
       const call = new Call(asked, operator, new AbortController().signal);
       return call.resultOf(() => run(input.parse(args) as never, call));
     }),

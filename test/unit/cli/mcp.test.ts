@@ -5,7 +5,8 @@ import { Cluster } from '../../../src/cli/cluster.ts';
 import { EXIT, NamespaceFailure } from '../../../src/cli/exit.ts';
 import { answerText } from '../../../src/cli/mcp/answer.ts';
 import { Call } from '../../../src/cli/mcp/call.ts';
-import { readOnly } from '../../../src/cli/mcp/read-only.ts';
+import { investigationTools } from '../../../src/cli/mcp/investigation.ts';
+import { type Consent, readOnly } from '../../../src/cli/mcp/read-only.ts';
 import { readable } from '../../../src/cli/mcp/readable.ts';
 import { TOOLS } from '../../../src/cli/mcp/tools.ts';
 import type { Asked } from '../../../src/cli/subcommand.ts';
@@ -54,6 +55,24 @@ describe('the text of a result', () => {
     expect(answerText({})).not.toBe(answerText({}));
   });
 
+  it('keeps a case file whole, visible and inside its block', async () => {
+    await fc.assert(
+      fc.property(hostile, (line) => {
+        const caseFile = `${line}\n${'[1] old -> <new>\n'.repeat(1_400)}- person`;
+        const text = answerText({ file: 'a', caseFile });
+        const [, open = '', json, ...rest] = text.split('\n');
+        expect(json).toBe('{"file":"a"}');
+        expect(rest.slice(-1_402)).toEqual([
+          ...caseFile.split('\n').slice(-1_401),
+          open.replace('<', '</'),
+        ]);
+        expect(text.match(/<\//g)).toHaveLength(1);
+        expect(rest.join('')).not.toMatch(/[\p{Cc}\p{Cf}\p{Cs}\u2028\u3164]/u);
+      }),
+      { ...SEEDED, numRuns: 50 },
+    );
+  });
+
   it('is bounded, and counts exactly what it leaves out', async () => {
     const sizes = fc.tuple(fc.nat(600), fc.nat(9_000), fc.constantFrom('a', '<'));
     await fc.assert(
@@ -84,18 +103,43 @@ describe('the text of a result', () => {
   });
 });
 
-it('sends no write, whatever a tool asks for', async () => {
-  const transport = new CannedTransport([]);
-  const cluster = readOnly(clusterOn(transport), new AbortController().signal).in('other');
+describe('the connection', () => {
   const review = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
-  const paths = [
-    '/apis/homeostat.dev/v1alpha1/namespaces/shop/healingapprovals',
-    `${review}/../a`,
-    review,
-  ];
-  for (const method of ['POST', 'PUT', 'PATCH', 'DELETE'] as const)
-    for (const path of paths) await cluster.request({ method, path, body: {} }).catch(() => null);
-  expect(transport.written).toMatchObject([{ method: 'POST', path: review }]);
+  const proposals = '/apis/homeostat.dev/v1alpha1/namespaces/shop/healingproposals';
+  const connect = (transport: CannedTransport, consent: Consent) =>
+    readOnly(clusterOn(transport), new AbortController().signal, consent).in('other');
+
+  it.each([
+    [{}, [review]],
+    [{ readsLogs: true }, [review]],
+    [{ mayPropose: true }, [review, proposals]],
+  ])('sends no other write with %o, whatever a tool asks for', async (consent, allowed) => {
+    const transport = new CannedTransport([]);
+    const cluster = connect(transport, consent);
+    const paths = [
+      '/apis/homeostat.dev/v1alpha1/namespaces/shop/healingapprovals',
+      `${review}/../a`,
+      review,
+      proposals,
+      `${proposals}/a/status`,
+      `${proposals}/../healingapprovals`,
+      proposals.replace('shop', 'shop/healingapprovals?'),
+    ];
+    for (const method of ['POST', 'PUT', 'PATCH', 'DELETE'] as const)
+      for (const path of paths) await cluster.request({ method, path, body: {} }).catch(() => null);
+    expect(transport.written).toMatchObject(allowed.map((path) => ({ method: 'POST', path })));
+  });
+
+  it("reads a pod's log only with consent", async () => {
+    const path = '/api/v1/namespaces/shop/pods/web-1/log';
+    const read = (consent: Consent) =>
+      connect(new CannedTransport([], [], { [path]: 'a line' }), consent).request({
+        method: 'GET',
+        path,
+      });
+    await expect(read({ mayPropose: true })).rejects.toMatchObject({ reason: 'Fenced' });
+    expect(await read({ readsLogs: true })).toBe('a line');
+  });
 });
 
 it('names the argument of a tool where the command line names -n', async () => {
@@ -107,8 +151,17 @@ it('names the argument of a tool where the command line names -n', async () => {
   expect(data).toMatchObject({ error: { reason: 'InvalidCall', message: 'set `namespace`' } });
 });
 
-describe.each(TOOLS)('the tool $name', ({ name, input, run }) => {
-  const args = { get_incident: { namespace: 'shop', name: 'a' }, why: { workload: 'web' } }[name];
+const READING = [...TOOLS, ...investigationTools({ mayPropose: true })].filter(
+  ({ writes }) => !writes,
+);
+
+describe.each(READING)('the tool $name', ({ name, input, run }) => {
+  const args = {
+    get_incident: { namespace: 'shop', name: 'a' },
+    why: { workload: 'web' },
+    case_file: { incident: 'a' },
+    wait_for_verdict: { proposal: 'a' },
+  }[name];
   const resultOf = (refusals: readonly Refusal[], only?: string, more = {}) => {
     const cluster = async () => clusterOn(new CannedTransport([], refusals));
     const asked = { namespace: only, program: 'kubectl homeostat', cluster } as unknown as Asked;
@@ -137,6 +190,7 @@ describe.each(TOOLS)('the tool $name', ({ name, input, run }) => {
 
 it.each([
   ['mcp', '-o', 'json'],
+  ['mcp', '--demo', '--context', 'prod'],
   ['mcp', '--operator-url', 'file:///a'],
   ['ui', '--contexts', 'a', '--all-contexts'],
   ['ui', '--contexts', 'a', '--context', 'a'],
