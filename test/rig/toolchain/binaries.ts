@@ -218,6 +218,14 @@ const recipes = {
     version: 'v0.37.2',
     roughSeconds: 60,
   },
+  // Shows Helm's revisions and changed Secrets in `bench:heal`.
+  'kube-state-metrics': {
+    ...quick,
+    module: 'kube-state-metrics',
+    package: 'k8s.io/kube-state-metrics/v2',
+    version: 'v2.21.0',
+    roughSeconds: 100,
+  },
   // Judges the alerts of the chart.
   promql: {
     ...shared,
@@ -281,4 +289,5 @@ export const benchmarkBinaries: readonly GoBinaryName[] = [
   'otlp-bench',
   'pdata-decode',
   'informer',
+  'kube-state-metrics',
 ];

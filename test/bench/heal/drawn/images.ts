@@ -11,6 +11,7 @@ import { nodeAppImage } from '../../../rig/images/node-app-image.ts';
 import { packImage } from '../../../rig/images/pack-image.ts';
 import { condaSource } from '../../../rig/toolchain/conda.ts';
 import { debianProgram, ensureDebianPackages } from '../../../rig/toolchain/debian.ts';
+import { ensureBinaries } from '../../../rig/toolchain/ensure-binaries.ts';
 import type { CondaPackage } from '../../../rig/toolchain/packages.ts';
 import { runCommand } from '../../../rig/toolchain/run-command.ts';
 import { nginxAndRedisImages } from '../teams/images.ts';
@@ -130,6 +131,17 @@ const debianImage = async (name: string, before = ''): Promise<string> => {
   );
 };
 
+const stateMetricsImage = async (): Promise<string> => {
+  const name = 'kube-state-metrics';
+  const { [name]: from } = await ensureBinaries([name]);
+  return packImage({
+    name: `${name}:go`,
+    user: '999:999',
+    entrypoint: [`/${name}`],
+    tree: [{ path: name, from, mode: 0o755 }],
+  });
+};
+
 export const platformImages = async (): Promise<string[]> => [
   ...(await nginxAndRedisImages()),
   await condaImage(
@@ -140,6 +152,7 @@ export const platformImages = async (): Promise<string[]> => [
   // Debian's build cannot discover pods.
   await condaImage(['prometheus', '2.34.0', 'ha8f183a_0']),
   await debianImage('prometheus-alertmanager'),
+  await stateMetricsImage(),
 ];
 
 export const drawnImages = async (): Promise<string[]> => {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What all cases share: Traefik, Prometheus with Alertmanager, and routes to which nothing happens.
+// What all cases share: Traefik, Prometheus with Alertmanager and kube-state-metrics, and routes to which nothing happens.
 import { NAMESPACE } from '../../../chart/helm.ts';
 import { manifest } from '../application.ts';
 import { AUTHORIZATION } from '../senders.ts';
@@ -156,6 +156,16 @@ const ALERTMANAGER: Component = {
   },
 };
 
+const STATE_METRICS: Component = {
+  name: 'kube-state-metrics',
+  image: 'kube-state-metrics:go',
+  port: 8080,
+  memory: '256Mi',
+  healthPath: '/healthz',
+  metricsPort: 8080,
+  args: ['--resources=secrets'],
+};
+
 const steadyRoute = (name: string) => {
   const backend = { service: { name, port: { number: 8080 } } };
   const http = { paths: [{ path: '/', pathType: 'Prefix', backend }] };
@@ -197,9 +207,10 @@ export const installPlatform = async (stage: Stage, scrapeInterval: string): Pro
       }),
     ]),
     release('steady', APPLICATIONS.docs.components[0]).install(STEADY.flatMap(steadyRoute)),
-    release('monitoring', prometheus(scrapeInterval), ALERTMANAGER).install(
-      mayRead('monitoring', 'prometheus', ['pods', 'nodes', 'nodes/metrics']),
-    ),
+    release('monitoring', prometheus(scrapeInterval), ALERTMANAGER, STATE_METRICS).install([
+      ...mayRead('monitoring', 'prometheus', ['pods', 'nodes', 'nodes/metrics']),
+      ...mayRead('monitoring', 'kube-state-metrics', ['secrets']),
+    ]),
   ]);
 };
 
@@ -214,7 +225,7 @@ export const telemetryCounts = async (stage: Stage): Promise<string[]> => {
       ) ?? []
     );
   const query =
-    'count by (__name__) (last_over_time({__name__=~"traefik_service_requests_total|http_requests_total|container_memory_rss|ALERTS"}[1h]))';
+    'count by (__name__) (last_over_time({__name__=~"traefik_service_requests_total|http_requests_total|container_memory_rss|kube_secret_created|ALERTS"}[1h]))';
   const { data } = JSON.parse(
     await read(
       `http://${addressOf(stage, 'monitoring', 'prometheus')}:9090/api/v1/query?query=${encodeURIComponent(query)}`,

@@ -45,7 +45,10 @@ const observer = (stage: Stage, recording: Recording, trials: readonly Trial[]) 
     const { name } = action.spec.workload;
     entry.requestedMs = Date.now();
     if (trials.some(({ drawn, isOver }) => isOver && owns(drawn, namespace, name))) return;
-    const { code, stderr } = await stage.plugin('approve', action.metadata.name, '-n', namespace);
+    // An approver says yes to each question about a Helm rollback, too.
+    const answers = action.spec.revert?.helm ? ['--yes', '--hooks=run', '--force-conflicts'] : [];
+    const request = [action.metadata.name, '-n', namespace];
+    const { code, stderr } = await stage.plugin('approve', ...request, ...answers);
     if (code !== 0) entry.approvalError = stderr;
     stage.log(
       `${namespace}/${name}: ${code === 0 ? `approved ${Object.keys(action.spec.action)}` : `the approval failed: ${stderr}`}`,
