@@ -92,6 +92,8 @@ export interface Leads {
   readonly awaitsCpu: boolean;
   /** A trial has shown that a new pod fails too. */
   readonly wasTried: boolean;
+  /** The fault came with a suspect deploy of the client. */
+  readonly isJustDeployed?: boolean;
 }
 
 /** What the table of checks has decided in this pass, as one namespace may see it. */

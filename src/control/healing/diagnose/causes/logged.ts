@@ -9,6 +9,7 @@ import { AFTER_MS } from '../../../../base/domain/diagnosis/changes/timing.ts';
 import type { ErrorClue } from '../../../../base/domain/diagnosis/clue.ts';
 import type { Suspect } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { FaultKind } from '../../../../base/domain/diagnosis/fault.ts';
+import { errorHas } from '../../../../base/domain/telemetry/logs/error-traits.ts';
 import type { Backend, Leads } from '../model.ts';
 import { isNearOnset } from './backends.ts';
 import { isSignificant, originOf, quotesServerError } from './error-meanings.ts';
@@ -33,6 +34,12 @@ import { declaredBackendsOf, isStore, onsetOf, suspectAt } from './surroundings.
 
 const kindAt = ({ around }: Leads, server: WorkloadRef): FaultKind =>
   isStore(around, server) ? 'Database' : 'Code';
+
+/** A server that refuses what a newly deployed client asks for is a witness, unless a backend has changed too. */
+const isRefusalOfDeploy = ({ isJustDeployed, backends, fault }: Leads, error: ErrorClue): boolean =>
+  isJustDeployed === true &&
+  errorHas(error.classes[0], 'mayComeFromRequest') &&
+  !backends.some(({ changes }) => changes.some(({ atMs }) => isNearOnset(atMs, fault)));
 
 /** Finds a volume whose workload logs that it has no space left. */
 const loggedFullVolume = (leads: Leads) => {
@@ -116,7 +123,7 @@ const fitOf = (leads: Leads, error: ErrorClue): number => {
   const { own, clues } = leads;
   const origin = originOf(error);
   // The backend's own call has failed, so the fault lies further on. `backendSilent` follows such errors.
-  if (origin === 'Call') return FIT.none;
+  if (origin === 'Call' || isRefusalOfDeploy(leads, error)) return FIT.none;
   const sharesClass = own?.classes.some((each) => error.classes.includes(each));
   if (own && (sharesClass || quotesServerError(own, error))) return FIT.sameError;
 
@@ -165,7 +172,7 @@ export const backendError: FollowLead = (leads) => {
 /** Blames the backend whose error response the client logs. */
 export const backendRejects: FollowLead = (leads) => {
   const { own, client } = leads;
-  if (!own || originOf(own) !== 'Server') return undefined;
+  if (!own || originOf(own) !== 'Server' || isRefusalOfDeploy(leads, own)) return undefined;
   const responder = serverOf(leads, own);
   if (!responder) return undefined;
   const server = storeBehind(leads, responder);
@@ -174,10 +181,10 @@ export const backendRejects: FollowLead = (leads) => {
   return blameSuspect(leads, suspectFromError(server, kindAt(leads, server), own, text));
 };
 
-/** Blames the client for an error that arises in its own process. */
+/** Blames the client for an error that arises in its own process, or from its own deploy. */
 export const ownError: FollowLead = (leads) => {
   const { own, client } = leads;
-  if (!own || originOf(own) !== 'Process') return undefined;
+  if (!own || (originOf(own) !== 'Process' && !isRefusalOfDeploy(leads, own))) return undefined;
   return blameSuspect(
     leads,
     suspectFromError(client, 'Code', own, `it logs ${describeError(own)}`),

@@ -5,7 +5,9 @@
  */
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
+import type { Candidate } from '../../../../base/domain/diagnosis/changes/facts.ts';
 import { beganWithPods, cameWith } from '../../../../base/domain/diagnosis/changes/timing.ts';
+import { isDeployTool } from '../../../../base/domain/diagnosis/deploy.ts';
 import { isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
@@ -27,10 +29,12 @@ export interface DecisionFacts {
   readonly actions?: readonly HealingAction[];
 }
 
+const cameWithFault = (suspect: Candidate, { fault }: Weighing): boolean =>
+  cameWith(suspect.change, fault) || beganWithPods(suspect, fault);
+
 /** Changes that did not arrive with the fault are suspected only for lack of anything better. */
-export const noSuspectCameWithFault = ({ suspects, fault }: Weighing): boolean =>
-  suspects.length > 0 &&
-  suspects.every((each) => !cameWith(each.change, fault) && !beganWithPods(each, fault));
+export const noSuspectCameWithFault = (weighing: Weighing): boolean =>
+  weighing.suspects.length > 0 && !weighing.suspects.some((each) => cameWithFault(each, weighing));
 
 /** Returns whether the earlier steps have left open why the workload fails. The first rule that applies decides. */
 export const isReasonOpen = (fault: Fault, { weighing, verdict }: DecisionFacts): boolean => {
@@ -69,5 +73,12 @@ export const leadsToFollow = (
       !spec.raisedLimit &&
       status?.trial?.verdict === 'NotBetter',
   );
-  return leadsOf(fault, client, around, wasTried);
+  const { weighing } = facts;
+  const isJustDeployed = weighing?.suspects.some(
+    (each) =>
+      each.workload.uid === client.uid &&
+      (each.change.kind === 'Release' || isDeployTool(each.change.manager)) &&
+      cameWithFault(each, weighing),
+  );
+  return { ...leadsOf(fault, client, around, wasTried), ...(isJustDeployed && { isJustDeployed }) };
 };

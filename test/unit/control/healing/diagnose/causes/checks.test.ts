@@ -15,7 +15,9 @@ import { outlastsDeploy } from '../../../../../../src/control/healing/diagnose/c
 import {
   awaitsCpu,
   checkBackends,
+  checkLeads,
 } from '../../../../../../src/control/healing/diagnose/causes/checks.ts';
+import { leadsToFollow } from '../../../../../../src/control/healing/diagnose/causes/open-reason.ts';
 import { doubtLoggedCause } from '../../../../../../src/control/healing/diagnose/causes/second-clue.ts';
 import { NO_CLUES } from '../../../../../../src/control/healing/diagnose/causes/surroundings.ts';
 import { separateUnlinked } from '../../../../../../src/control/healing/diagnose/causes/unlinked.ts';
@@ -131,6 +133,26 @@ it.each([
   expect(isSure(fault!)).toBe(false);
   expect(JSON.stringify(fault)).not.toContain(errors[0]?.quote);
   expect(decided(errors, { kind: 'Rollout' })).toEqual(decided([], { kind: 'Rollout' }));
+});
+
+it.each([
+  ['OwnError web', 'database "reader" does not exist', 'helm', 495_000],
+  ['OwnError web', LOGIN, 'helm', 495_000],
+  ['BackendError db', 'database "reader" does not exist', 'helm', 300_000],
+  ['BackendError db', LOGIN, 'kubectl-edit', 495_000],
+  ['BackendError db', 'too many connections', 'helm', 495_000],
+])('finds %s if both log "%s" after a change by %s at %i', (expected, line, manager, atMs) => {
+  const suspect = { workload: refOf('web'), change: { kind: 'Secret', manager, atMs } };
+  const weighing = { suspects: [suspect], fault: { onsetMs: 500_000 } } as never;
+  const disturbance = disturbanceAt([partyOf('web')], { kind: 'Code', probability: 0.5 }, 500_000);
+  const around = aroundWith([logs('web', line), logs('db', line)]);
+  const leads = leadsToFollow(
+    'shop',
+    { symptoms: [failing('web')], disturbance },
+    { around, weighing },
+  );
+  const fault = checkLeads(leads!);
+  expect(`${fault?.check} ${fault?.suspects[0].party.name}`).toBe(expected);
 });
 
 it.each([
