@@ -42,10 +42,13 @@ const deployView = ({ deploy, source }: IncidentStatus) =>
       name: `${deployName(deploy)}${source?.badRevision ? `, commit ${shortCommit(source.badRevision)}` : ''}`,
       atMs: msOf(deploy.time),
       objects: [
-        ...deploy.objects.map(
-          ({ kind, name, operation }) =>
-            `${kind} ${name}${operation === 'Updated' ? '' : ` (${operation.toLowerCase()})`}`,
-        ),
+        // The release itself is in the deploy's name.
+        ...deploy.objects
+          .filter(({ kind }) => kind !== 'Helm')
+          .map(
+            ({ kind, name, operation }) =>
+              `${kind} ${name}${operation === 'Updated' ? '' : ` (${operation.toLowerCase()})`}`,
+          ),
         ...(deploy.moreObjects ? [`${deploy.moreObjects} more`] : []),
       ],
       warning: deploy.migration

@@ -39,11 +39,11 @@ import {
 import { needsUserNow } from '../../incidents/left-to-user.ts';
 import { hasActed, type PodContainer } from '../../incidents/occurrences.ts';
 import { refused } from '../../incidents/status.ts';
+import { actionText } from '../../incidents/text/action.ts';
 import { unconfirmedText, whyNoRestart } from '../../incidents/text/diagnosis.ts';
 import { blamesEdit, doubtAbout } from '../diagnose/assessment/diagnosis.ts';
 import { isFinding, isOnlyReportedByCallers, workloadUidOf } from '../diagnose/faults/cases.ts';
 import { type Ending, resolutionOf } from '../diagnose/faults/ending.ts';
-import { describeAction } from '../diagnose/faults/fix-candidates.ts';
 import type { Update } from '../diagnose/grouping/update.ts';
 import type { Assessment, IncidentCase } from '../diagnose/model.ts';
 import { noticeOf } from './suspension-text.ts';
@@ -327,7 +327,7 @@ const withSymptom = (
     return {
       state: 'Escalated',
       reason,
-      message: `no step is left after the ${describeAction(last)}: ${message}`,
+      message: `no step is left after the ${actionText(last)}: ${message}`,
       // `keepsTrying` makes the escalation not final. After a failed rule or proposal, or an overwritten fix, another
       // trigger or a bad release must still get its fix.
       ...((last.spec.rule || last.spec.proposal || reason === 'OwnedByController') && {
@@ -335,7 +335,7 @@ const withSymptom = (
       }),
     };
   return phase === 'Simulated' || phase === 'Rejected'
-    ? open(reason, `${describeAction(last)}: ${message}`)
+    ? open(reason, `${actionText(last)}: ${message}`)
     : noStep;
 };
 
@@ -349,7 +349,7 @@ const duringAction = (action: HealingAction, { incident }: CaseReportInput): Hea
       leaderToMove: approval?.leaderToMove,
     };
   }
-  const progress = `the ${describeAction(action)} is in progress`;
+  const progress = `the ${actionText(action)} is in progress`;
   const notice = noticeOf(action, incident.status?.gitBaseline);
   return { state: 'Mitigating', reason, message: notice ? `${progress}; ${notice}` : progress };
 };

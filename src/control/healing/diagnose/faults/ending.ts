@@ -12,13 +12,13 @@ import { CHANGE_KINDS, changeText } from '../../../../base/domain/diagnosis/chan
 import { FROM_OUTSIDE, isCausedByChange } from '../../../../base/domain/diagnosis/fault.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { hasActed, occurredAtMs } from '../../../incidents/occurrences.ts';
+import { actionText } from '../../../incidents/text/action.ts';
 import { detectsRequestFaults, RECOVERY_LAG_MS } from './cases.ts';
 import {
   actedMs,
   actionCandidates,
   candidatesIn,
   DELAY_MS,
-  describeAction,
   type FixCandidate,
   leakedIn,
   SLACK_MS,
@@ -95,10 +95,10 @@ const endingByRevert = (
     .filter((each) => each.spec.revert && hasActed(each) && each.status?.reason !== 'Ineffective')
     .filter((each) => whyNotTheFix(tracked, each) === undefined && actedMs(each) >= fromMs);
   const fix = reverts.findLast((each) => revertsSuspect(each, tracked));
-  if (fix !== undefined) return { outcome: 'Healed', cause: `the ${describeAction(fix)} helped` };
+  if (fix !== undefined) return { outcome: 'Healed', cause: `the ${actionText(fix)} helped` };
   // The workload may depend on what another revert restored, through a call that has no span.
   const other = reverts.findLast((each) => actedMs(each) >= occurredMs);
-  return other && unknownEnding(`it may be because of the ${describeAction(other)}`);
+  return other && unknownEnding(`it may be because of the ${actionText(other)}`);
 };
 
 /** Picks the candidate that is known to have ended the fault. `rootUid` is the workload in which the fault was. */

@@ -15,16 +15,15 @@ import {
 } from '../../../../base/domain/diagnosis/change.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import {
-  actedOn,
   hasNotLasted,
   isLeakRule,
   isStopgapRecord,
   phaseOf,
-  wordsOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
 import { noCreditText, wasDeniedCredit, whyNoCredit } from '../../../incidents/credit.ts';
 import { symptomUidOf } from '../../../incidents/new-incident.ts';
 import { hasActed, hasRolledBack, occurredAtMs } from '../../../incidents/occurrences.ts';
+import { actionText } from '../../../incidents/text/action.ts';
 import { isOnlyNearLimit } from '../../../incidents/text/facts.ts';
 import { RECOVERY_LAG_MS } from './cases.ts';
 import { isLeak } from './problems.ts';
@@ -54,10 +53,6 @@ export const SLACK_MS = 15_000;
 const LEAK_FAULT_KINDS = ['Crash', 'Memory', 'Silent', 'Unavailable'];
 /** The changes that can end a leak. */
 const PROGRAM_CHANGE_KINDS: readonly ChangeKind[] = ['Template', 'ConfigMap', 'Flag'];
-
-/** Names an action and its object. */
-export const describeAction = (action: HealingAction): string =>
-  `${wordsOf(action).noun} of ${actedOn(action).kind} ${actedOn(action).name}`;
 
 /** NaN if the action has not acted, so that every comparison is false. */
 export const actedMs = ({ status }: HealingAction): UnixMs => Date.parse(status?.actedAt ?? '');
@@ -116,7 +111,7 @@ const mayCure = (incident: Incident, history: RecoveryHistory, action: HealingAc
  */
 export const whyNotTheFix = (tracked: Tracked, action: HealingAction): string | undefined => {
   const { incident } = tracked;
-  if (hasNotLasted(action)) return `the ${describeAction(action)} did not last`;
+  if (hasNotLasted(action)) return `the ${actionText(action)} did not last`;
   if (isLeak(incident)) return undefined;
   const isOwnAction = action.spec.incidentRef.name === incident.metadata.name;
   const why = whyNoCredit(action, {
@@ -125,9 +120,9 @@ export const whyNotTheFix = (tracked: Tracked, action: HealingAction): string | 
     changes: [],
     wasWatched: false,
   });
-  const actionText = `the ${describeAction(action)}`;
-  if (why !== undefined) return noCreditText(why, actionText);
-  return wasDeniedCredit(action) ? `the recovery did not follow ${actionText}` : undefined;
+  const fix = `the ${actionText(action)}`;
+  if (why !== undefined) return noCreditText(why, fix);
+  return wasDeniedCredit(action) ? `the recovery did not follow ${fix}` : undefined;
 };
 
 /** Returns whether an action was meant for the Incident's fault. Any restart counts for a crash loop. */
@@ -164,7 +159,7 @@ export const actionCandidates = (
       const objection = whyNotTheFix(tracked, action);
       if (objection !== undefined) return { outcome: undefined, cause: objection, isRefuted: true };
       const outcome = hasHelped(tracked, history, action) ? 'Healed' : undefined;
-      return { outcome, cause: `the ${describeAction(action)} helped` };
+      return { outcome, cause: `the ${actionText(action)} helped` };
     });
 };
 
