@@ -7,7 +7,8 @@ import { WATCHED_KINDS } from '../../../base/domain/cluster/workload-kinds.ts';
 import type { LogRequest } from '../../../base/domain/diagnosis/clue.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { counted } from '../../../base/domain/text/format.ts';
-import { BUILT_IN, type KubeObject } from '../../../kubernetes/client/resource.ts';
+import { apiVersionOf, BUILT_IN, type KubeObject } from '../../../kubernetes/client/resource.ts';
+import { yieldTurn } from '../../../kubernetes/client/watch/list.ts';
 import { parseIncident, parseViolation } from '../../../kubernetes/objects/parse-incident.ts';
 import { at, textAt } from '../../../kubernetes/objects/raw-json.ts';
 import { occurredAtMs } from '../../incidents/occurrences.ts';
@@ -60,19 +61,13 @@ const readObjects = async (reader: CaseReader, namespace: string) => {
   const results = await Promise.allSettled(CASE_TYPES.map((each) => reader.list(each, namespace)));
   const objects = new Map<string, readonly KubeObject[]>();
   const errors = new Map<string, unknown>();
-  for (const [index, { group, version, kind }] of CASE_TYPES.entries()) {
-    const result = results[index];
-    if (result?.status !== 'fulfilled') {
-      errors.set(kind, result?.reason);
-      continue;
-    }
+  for (const [index, each] of CASE_TYPES.entries()) {
+    const [result, { kind }] = [results[index], each];
     // The items of a list do not say their type.
-    const apiVersion = group === '' ? version : `${group}/${version}`;
-    const own = result.value.filter(({ metadata }) => metadata.namespace === namespace);
-    objects.set(
-      kind,
-      own.map((raw) => ({ ...raw, apiVersion, kind })),
-    );
+    const typed = (raw: KubeObject) =>
+      raw.metadata.namespace === namespace ? { ...raw, apiVersion: apiVersionOf(each), kind } : [];
+    if (result?.status === 'fulfilled') objects.set(kind, result.value.flatMap(typed));
+    else errors.set(kind, result?.reason);
   }
   return { objects, errors };
 };
@@ -117,23 +112,31 @@ const readLogs = async (reader: CaseReader, facts: Omit<CaseFacts, 'logs'>, gaps
   if (leftOut > 0) gaps.push({ what: counted(leftOut, 'further log'), why: 'too many' });
   const logs: ReadLog[] = [];
   for (let start = 0; start < wanted.length; start += PARALLEL_LOGS) {
-    const batch = wanted.slice(start, start + PARALLEL_LOGS).map(async (each) => {
-      const { pod, container, previous, hasEnded } = each;
-      const { isWithheld } = each.member;
-      try {
-        const lines = await readLines(reader, { namespace, pod, container, previous }, sinceMs);
-        // Each log is reduced as it arrives, so that no raw text is kept and no step takes long.
-        return { ...each, digest: digestOf(lines, { hasEnded, isWithheld, sinceMs, nowMs }) };
-      } catch (error) {
-        return {
+    const batch = wanted.slice(start, start + PARALLEL_LOGS).map((each) => {
+      const { pod, container, previous } = each;
+      return readLines(reader, { namespace, pod, container, previous }, sinceMs).then(
+        (lines) => ({ each, lines }),
+        (error) => ({
           what: `${previous ? 'previous ' : ''}log of ${pod}/${container}`,
           why: whyOf(error),
-        };
-      }
+        }),
+      );
     });
-    for (const each of await Promise.all(batch)) {
-      if ('digest' in each) logs.push(each);
-      else gaps.push(each);
+    for (const read of await Promise.all(batch)) {
+      if ('why' in read) {
+        gaps.push(read);
+        continue;
+      }
+      const {
+        hasEnded,
+        member: { isWithheld },
+      } = read.each;
+      logs.push({
+        ...read.each,
+        digest: digestOf(read.lines, { hasEnded, isWithheld, sinceMs, nowMs }),
+      });
+      // The operator does this on its main thread, where the Lease and the passes must not wait for many logs.
+      await yieldTurn();
     }
   }
   return logs;

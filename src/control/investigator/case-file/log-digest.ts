@@ -67,6 +67,7 @@ interface Group {
 
 const MAX = {
   templates: 30,
+  past: 8,
   similar: 50,
   part: 2_000,
   quote: 360,
@@ -80,7 +81,8 @@ const SILENCE = { ms: 20_000, gaps: 4, count: 4 } as const;
 const PERIOD_MS = 10_000;
 /** The method and the path, in plain text and in fields. */
 const REQUEST = /\b(GET|HEAD|POST|PUT|PATCH|DELETE)\b[^/]{1,40}(\/[^\s"?]{0,200})/;
-const STATUS_FIELD = /\bstatus(?:_?code)?"?[=:] ?"?([1-5]\d\d)\b/i;
+/** A status in a field, or after the protocol and the user agent. */
+const STATUS = /(?:\bstatus(?:_?code)?"?[=:] ?"?|\bHTTP\/[\d.]+"? "[^"]*" )([1-5]\d\d)\b/i;
 
 /** Splits a log that has the node's timestamps. */
 export const linesOf = (log: string): readonly TimedLine[] =>
@@ -119,7 +121,7 @@ const entriesOf = (texts: readonly string[]): readonly Entry[] => {
     const lines = texts.slice(line, starts[index + 1]);
     const [whole = ''] = lines;
     const error = lines.map((_, offset) => errorsAt.get(line + offset)).find(Boolean);
-    const status = statuses.get(line) || Number(STATUS_FIELD.exec(whole)?.[1]) || 0;
+    const status = statuses.get(line) || Number(STATUS.exec(whole)?.[1]) || 0;
     const request = status === 0 ? '' : (REQUEST.exec(whole)?.slice(1).join(' ') ?? '');
     const first = firsts.get(line) || (status === 0 ? whole : '');
     // Of a request that went well, the path says enough.
@@ -244,7 +246,12 @@ export const digestOf = (lines: readonly TimedLine[], setting: Setting): LogDige
       return { ...seen, last, trend: trendOf(seen, span, setting) };
     })
     .sort((a, b) => a.last.line - b.last.line);
+  // What ended before the fault is mostly the start of the program.
+  const isPast = ({ lastMs, trend }: Candidate): boolean =>
+    trend === undefined && lastMs < setting.sinceMs - ONSET_MARGIN_MS;
+  let past = 0;
   const templates = ranksOf(candidates, setting)
+    .filter(([each]) => !isPast(each) || ++past <= MAX.past)
     .slice(0, MAX.templates)
     .sort(([a], [b]) => a.last.line - b.last.line)
     .flatMap(([{ last, ...rest }, rank]) => {

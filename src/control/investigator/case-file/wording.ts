@@ -35,7 +35,7 @@ export const clockText = (ms: UnixMs | null, nowMs: UnixMs): string => {
 };
 
 export const agoText = (ms: UnixMs, nowMs: UnixMs): string =>
-  `${clockText(ms, nowMs)} (${humanDuration(Math.max(0, nowMs - ms))} ago)`;
+  `${clockText(ms, nowMs)} (${nowMs - ms < 1_000 ? 'just now' : `${humanDuration(nowMs - ms)} ago`})`;
 
 export const timesText = (
   { count, firstMs, lastMs }: Readonly<Record<'count' | 'firstMs' | 'lastMs', number>>,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What has changed: by the Incident, by the revisions of pod templates, and by the times in `managedFields`. */
 
-import { WATCHED_KINDS } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { isRecord } from '../../../../base/domain/runtime/json.ts';
 import { counted } from '../../../../base/domain/text/format.ts';
 import { redact } from '../../../../base/domain/text/redact.ts';
@@ -22,18 +21,9 @@ import { agoText, clockText, compact, HIDDEN, listed, quoted } from '../wording.
 const MAX = { revisions: 3, fields: 8, writes: 8, keys: 24, chunks: 3 } as const;
 /** The writes of one manager within this time are shown as one deploy. */
 const DEPLOY_MS = 20_000;
-const WRITTEN_KINDS = [
-  ...WATCHED_KINDS.map(({ kind }) => kind),
-  'ConfigMap',
-  'Service',
-  'Ingress',
-  'HTTPRoute',
-  'IngressRoute',
-  'NetworkPolicy',
-  'HorizontalPodAutoscaler',
-  'PersistentVolumeClaim',
-  'ResourceQuota',
-];
+/** What controllers and Homeostat write, which other items show. */
+const UNWRITTEN =
+  /^(?:ReplicaSet|ControllerRevision|EndpointSlice|Event|PodMetrics|Incident|HealingAction|HealingPolicy)$/;
 
 const recordedLines = ({ incident, nowMs }: CaseFacts): readonly LaneLine[] => {
   const { changes = [], deploy } = incident?.status ?? {};
@@ -119,10 +109,16 @@ const pathsIn = (node: unknown, path = ''): readonly string[] => {
   );
 };
 
+/** Of what Kubernetes writes itself, only a new number of replicas is a change. */
+const isBookkeeping = (entry: unknown): boolean =>
+  textAt(entry, 'subresource') === 'status' ||
+  (textAt(entry, 'subresource') !== 'scale' &&
+    /^kube-(?:controller-manager|scheduler)$/.test(textAt(entry, 'manager')));
+
 /** A manager has one time for all its fields, so only a short list says what it has changed. */
 const writesOf = (raw: KubeObject) => {
   const entries = listAt(raw, 'metadata', 'managedFields').filter(
-    (entry) => textAt(entry, 'subresource') !== 'status' && (raw.kind !== 'Pod' || isByTool(entry)),
+    (entry) => !isBookkeeping(entry) && (raw.kind !== 'Pod' || isByTool(entry)),
   );
   return entries.flatMap((entry) => {
     const atMs = timeAt(entry, 'time');
@@ -136,7 +132,7 @@ const writesOf = (raw: KubeObject) => {
 };
 
 const writeLines = (facts: CaseFacts): readonly LaneLine[] => {
-  const writes = ofKind(facts, ...WRITTEN_KINDS, 'Pod')
+  const writes = ofKind(facts, ...facts.objects.keys().filter((kind) => !UNWRITTEN.test(kind)))
     .filter(
       (raw) => raw.metadata.name !== 'kube-root-ca.crt' && controllerOf(raw)?.kind !== 'CronJob',
     )
@@ -160,7 +156,7 @@ const entryTexts = (key: string, value: string): readonly string[] => {
   const settings = shown
     .replace(/^[ \t]*(?:(?:#|\/\/|;).*)?(?:\n|$)/gm, '')
     .replace(/[ \t]+/g, ' ');
-  const verb = shown === value ? 'is now' : 'has a credential; its plain settings are';
+  const verb = shown === value ? 'is' : 'has a credential; its plain settings are';
   return (settings.trim().match(/.{1,600}/gs) ?? [''])
     .slice(0, MAX.chunks)
     .map((chunk, index) => `${key} ${index === 0 ? verb : 'goes on'} ${quoted(chunk)}`);

@@ -8,14 +8,16 @@ import { messageOf } from '../../../../kubernetes/objects/message.ts';
 import { countAt, textAt, timeAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { toldEvent } from '../../../../kubernetes/objects/told-event.ts';
 import { isProbeEvent, withQuotedOutput } from '../../../healing/detect/investigate/probes.ts';
-import { type CaseFacts, ofKind, withholdsShared } from '../facts.ts';
+import { type CaseFacts, keyOf, ofKind, withholdsShared } from '../facts.ts';
 import { createdMsOf, LEAD_MS, ownerIn } from '../members.ts';
 import type { Lane } from '../shares.ts';
 import { listed, shortened, timesText } from '../wording.ts';
 
 const MAX = { events: 400, message: 420, objects: 3 } as const;
-/** The steps of every start, which the pods show better. */
-const ROUTINE = /^(?:Scheduled|Pull(?:ing|ed)|Created|Started|SuccessfulCreate)$/;
+/** The steps of every start and end, which the pods and Jobs show better. */
+const ROUTINE =
+  /^(?:Scheduled|Pull(?:ing|ed)|Created|Started|Successful(?:Create|Delete)|Completed|SawCompletedJob|NoPods)$/;
+const WAIT = /^Failed(?:Scheduling|Binding)$/;
 
 /** Any program that may create an Event chooses its reason and the name of its object. */
 const wordAt = (raw: unknown, ...path: readonly string[]): string =>
@@ -28,28 +30,39 @@ const messageText = (raw: KubeObject, isWithheld: boolean): string => {
   const event = { reason: textAt(raw, 'reason'), message: messageOf(raw), lastMs: 0 };
   const text = isProbeEvent(event)
     ? withQuotedOutput(event, () => isWithheld).message
-    : (toldEvent(raw)?.message ?? filteredEvent(event));
+    : (toldEvent(raw)?.message ??
+      // Unless a probe has failed, the message only names the container, which the filter often drops.
+      (event.reason === 'Killing' ? 'a container was told to stop' : filteredEvent(event)));
   return shortened(isWithheld ? withoutQuotes(text) : text, MAX.message);
 };
+
+const objectOf = (raw: KubeObject): string =>
+  ['kind', 'name'].map((field) => wordAt(raw, 'involvedObject', field)).join('/');
 
 export const eventLanes = (facts: CaseFacts): readonly Lane[] => {
   const ownerOf = ownerIn(facts);
   const members = new Map(facts.members.map((member) => [member.key, member]));
-  const events = ofKind(facts, 'Event')
-    .filter(
-      (raw) => lastMsOf(raw) > facts.sinceMs - LEAD_MS && !ROUTINE.test(textAt(raw, 'reason')),
-    )
+  const placed = new Set(
+    ofKind(facts, 'Pod', 'PersistentVolumeClaim')
+      .filter((raw) => textAt(raw, 'status', 'phase') !== 'Pending')
+      .map(keyOf),
+  );
+  const isTelling = (raw: KubeObject): boolean =>
+    lastMsOf(raw) > facts.sinceMs - LEAD_MS &&
+    !ROUTINE.test(textAt(raw, 'reason')) &&
+    !(
+      WAIT.test(textAt(raw, 'reason')) &&
+      lastMsOf(raw) < facts.sinceMs &&
+      placed.has(objectOf(raw))
+    ) &&
     // Homeostat's own Events repeat its Incidents and HealingActions.
-    .filter(
-      (raw) =>
-        !/^homeostat/.test(textAt(raw, 'reportingComponent') || textAt(raw, 'source', 'component')),
-    )
+    !/^homeostat/.test(textAt(raw, 'reportingComponent') || textAt(raw, 'source', 'component'));
+  const events = ofKind(facts, 'Event')
+    .filter(isTelling)
     .sort((a, b) => lastMsOf(b) - lastMsOf(a))
     .slice(0, MAX.events)
     .map((raw) => {
-      const object = ['kind', 'name']
-        .map((field) => wordAt(raw, 'involvedObject', field))
-        .join('/');
+      const object = objectOf(raw);
       const member = members.get(ownerOf(object));
       return {
         object,
@@ -66,18 +79,20 @@ export const eventLanes = (facts: CaseFacts): readonly Lane[] => {
     const groups = Map.groupBy(own, ({ text }) =>
       text.replace(/\d+(?:\.\d+){3}|-[b-df-hj-np-tv-z\d]{5}\b/g, ''),
     );
-    const lines = [...groups.values()].flatMap((same, age) => {
-      const [newest] = same;
+    const lines = [...groups.values()].flatMap(([newest, ...others], age) => {
       if (newest === undefined) return [];
-      const [object = '', ...others] = new Set(same.map((each) => each.object));
-      const times = {
-        count: same.reduce((sum, { count }) => sum + count, 0),
-        firstMs: Math.min(...same.map(({ firstMs }) => firstMs)),
-        lastMs: newest.lastMs,
-      };
-      const also = others.length > 0 && `(also ${others.slice(0, MAX.objects).join(', ')})`;
-      const text = listed([timesText(times, facts.nowMs), newest.text, also], ' ');
-      return [{ object, text, rank: newest.isWarning ? age : 3 + 2 * age }];
+      // Each keeps its own times, or an old failure of a healthy pod would read as current.
+      const also = listed([
+        ...others
+          .slice(0, MAX.objects)
+          .map((each) => `${each.object} ${timesText(each, facts.nowMs)}`),
+        others.length > MAX.objects && `${others.length - MAX.objects} more`,
+      ]);
+      const text = listed(
+        [timesText(newest, facts.nowMs), newest.text, also && `(also ${also})`],
+        ' ',
+      );
+      return [{ object: newest.object, text, rank: newest.isWarning ? age : 3 + 2 * age }];
     });
     return { kind: 'Event', weight: member?.weight ?? 2, lines: lines.toReversed() };
   });

@@ -44,7 +44,7 @@ const plotTexts = (plot: IncidentPlot, nowMs: number): readonly string[] => {
 };
 
 const symptomTexts = (status: IncidentStatus, { sinceMs, nowMs }: CaseFacts) => {
-  const { state, harm, outage, problems = [], evidence = [], impactLevels = [], plot } = status;
+  const { state, harm, outage, problems = [], evidence = [], plot } = status;
   const at = (time: string): string => clockText(Date.parse(time), nowMs);
   const shift = outage?.shift;
   const course = (name: string, steps: readonly string[] = []) =>
@@ -66,7 +66,9 @@ const symptomTexts = (status: IncidentStatus, { sinceMs, nowMs }: CaseFacts) => 
           `${each.detector} of ${each.workload} ${each.state} since ${at(each.lastTransitionTime)}`,
       ),
     ),
-    outage && `${outage.workload}: ${outage.reason}: ${outage.message}`,
+    outage &&
+      !evidence.some(({ summary }) => summary.includes(outage.message)) &&
+      `${outage.workload}: ${outage.reason}: ${outage.message}`,
     shift &&
       `Good responses fell from ${shift.formerPercent} % to ${shift.percent} %; status ${shift.status} rose most.`,
     ...evidence.map(({ observedAt, summary }) => `${at(observedAt)} ${summary}`),
@@ -74,10 +76,6 @@ const symptomTexts = (status: IncidentStatus, { sinceMs, nowMs }: CaseFacts) => 
     course(
       'Ready replicas',
       outage?.replicas?.map(({ time, ready, desired }) => `${at(time)} ${ready}/${desired}`),
-    ),
-    course(
-      'Impact on users',
-      impactLevels.map(({ time, level }) => `${at(time)} ${level}`),
     ),
   ];
 };
@@ -87,7 +85,9 @@ const diagnosisTexts = (status: IncidentStatus, isWithheld: boolean) => {
   const { doubt, contradiction, evidence = [], others = [], chain = [] } = diagnosis ?? {};
   const quote = (line: string | undefined) => line && !isWithheld && logQuote(line);
   return [
-    listed([status.summary?.cause ?? status.cause?.summary, doubt, contradiction], ' '),
+    status.summary?.cause ?? status.cause?.summary,
+    doubt,
+    contradiction,
     ...reachedLimits.map(({ message }) => message),
     crashLog && listed([`Pod ${crashLog.pod} crashed.`, quote(crashLog.line)], ' '),
     ...observationsOf(investigation && { ...investigation, checked: [] }).map((each) =>
@@ -142,8 +142,14 @@ export const incidentLanes = (facts: CaseFacts): readonly Lane[] => {
   const isWithheld = withholdsShared(facts);
   const status = incident?.status;
   const object = incident ? `Incident/${incident.metadata.name}` : workloadKey(workload);
+  // An Incident has the same sentence in several fields. The first of a lane stays, since the rest refers to it.
+  let said = '';
   const linesOf = (texts: readonly (string | false | undefined)[]) =>
-    [...new Set(texts)].flatMap((text) => (text ? [{ object, text }] : []));
+    texts.flatMap((text, index) => {
+      if (!text || (index > 0 && said.includes(text.toLowerCase().replace(/\.$/, '')))) return [];
+      said += `${text.toLowerCase()}\n`;
+      return { object, text };
+    });
   const withoutStatus = `No fault is recorded for this workload, and there may be none. NEW in a log means since about ${clockText(sinceMs, nowMs)}.`;
   const lanes: readonly Lane[] = [
     {

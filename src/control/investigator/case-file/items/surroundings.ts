@@ -31,15 +31,13 @@ const endpointsText = (service: KubeObject, facts: CaseFacts): string => {
   );
   const endpoints = slices
     .flatMap((slice) => listAt(slice, 'endpoints'))
-    .map((each) =>
-      listed(
-        [
-          textAt(each, 'targetRef', 'name') || compact(at(each, 'addresses')),
-          at(each, 'conditions', 'ready') === false && '(not ready)',
-        ],
-        ' ',
-      ),
-    );
+    .map((each) => {
+      const name = textAt(each, 'targetRef', 'name') || compact(at(each, 'addresses'));
+      const [ready, serving] = ['ready', 'serving'].map((field) => at(each, 'conditions', field));
+      if (ready === false) return `${name} (not ready)`;
+      // With `publishNotReadyAddresses`, `ready` is always true.
+      return serving === false ? `${name} (not ready, but gets requests)` : name;
+    });
   return endpoints.length === 0
     ? 'NO endpoints'
     : `${counted(endpoints.length, 'endpoint')}: ${endpoints.slice(0, MAX_ENDPOINTS).join(' ')}`;

@@ -147,13 +147,8 @@ const setupText = (container: unknown, masked: unknown, { member }: Scene): stri
     const check = command
       ? shortened(settingText('probe', command, member.isWithheld), MAX.setting)
       : compact(at(probe, 'httpGet') ?? at(probe, 'tcpSocket') ?? at(probe, 'grpc'));
-    const [delay, period, timeout, failures] = [
-      'initialDelaySeconds',
-      'periodSeconds',
-      'timeoutSeconds',
-      'failureThreshold',
-    ].map((field) => countAt(probe, 0, field));
-    return `${name} probe ${check} after ${delay}s, every ${period}s, timeout ${timeout}s, ${failures} tries`;
+    const count = (field: string): number => countAt(probe, 0, field);
+    return `${name} probe ${check} after ${count('initialDelaySeconds')}s, every ${count('periodSeconds')}s, timeout ${count('timeoutSeconds')}s, ${count('failureThreshold')} tries`;
   });
   const ports = listAt(masked, 'ports').map((each) =>
     listed([at(each, 'name'), at(each, 'containerPort')], '='),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { buildCaseFile } from '../../../../../src/control/investigator/case-file/build.ts';
 import { MAX_CASE_CHARS } from '../../../../../src/control/investigator/case-file/case-file.ts';
 import {
   CASE_TYPES,
@@ -170,6 +171,88 @@ describe('the evidence', () => {
       expect(caseFileText(file)).not.toMatch(/(?<!x is )undefined|NaN|\[object/);
     }
   });
+});
+
+describe('what would mislead', () => {
+  const OLD = { firstTimestamp: ago(590), lastTimestamp: ago(580), count: 2 };
+  const about = async (kind: string, objects: World['objects'], logs?: World['logs']) =>
+    textsOf((await caseOf(plus(objects, logs))).file, kind);
+
+  it('gives the same Event of each pod its own count and times', async () => {
+    const old = event('Pod/db-1', 'Unhealthy', 'Readiness probe failed: replication is paused');
+    const text = await about('Event', [
+      pod('db-1', 'db', ['StatefulSet', 'db']),
+      { ...old, ...OLD },
+    ]);
+    expect(text).toMatch(/^03:07:10-03:09:55 x9 .*db-1 03:00:10-03:00:20 x2\)$/);
+  });
+
+  it('leaves out a wait only if it has ended before the fault', async () => {
+    const text = await about('Event', [
+      { ...event('Pod/db-0', 'FailedScheduling', 'over'), ...OLD },
+      { ...event('PersistentVolumeClaim/data', 'FailedBinding', 'goes on'), ...OLD },
+      event('Pod/web-a', 'FailedScheduling', 'in the fault'),
+    ]);
+    expect(text.match(/over|goes on|in the fault/g)?.sort()).toEqual(['goes on', 'in the fault']);
+  });
+
+  it('marks an endpoint that is published though its pod is not Ready', async () => {
+    const endpoints = [false, true].map((serving, index) => ({
+      targetRef: { name: `db-${index + 1}` },
+      conditions: { ready: true, serving },
+    }));
+    const labels = { 'kubernetes.io/service-name': 'db' };
+    const text = await about('Network', [
+      object('EndpointSlice', 'db-2', { endpoints }, { labels }),
+    ]);
+    expect(text.match(/db-\d(?= \(not ready)/g)).toEqual(['db-1']);
+  });
+
+  it('takes a write of Kubernetes for a change only if it scales', async () => {
+    const by = (subresource?: string) => ({
+      managedFields: [{ manager: 'kube-controller-manager', time: ago(9), subresource }],
+    });
+    const text = await about('Change', [
+      object('PersistentVolumeClaim', 'bound', {}, by()),
+      object('Deployment', 'scaled', {}, by('scale')),
+    ]);
+    expect(text.match(/bound|scaled/g)).toEqual(['scaled']);
+  });
+
+  it('counts a status that follows the user agent', async () => {
+    const lines = repeated(20, 0, '10.0.0.7 shop.example GET - "/orders" HTTP/1.1 "curl" 500 12');
+    expect(await about('Log', [], { 'web-a/current': log(lines) })).toContain('500 x4');
+  });
+
+  it('shows few lines from before the fault, and the last among them', async () => {
+    const lines = WORDS.map((word, index) => [500 - index, `INFO ${word} is ready`] as const);
+    const text = await about('Log', [], { 'web-a/current': log(lines) });
+    expect(text.match(/ is ready/g)).toHaveLength(8);
+    expect(text).toContain('schema is ready');
+  });
+
+  it('has a sentence once that the Incident has in several fields', async () => {
+    const subject = { namespace: 'shop', incident: 'web-1' };
+    const facts = (await gatherCase(readerOf(shop()).reader, subject, NOW_MS))!;
+    Object.assign(facts.incident!.status!, {
+      outage: { workload: 'web', reason: 'NotReady', message: 'no pod is Ready' },
+      evidence: [{ observedAt: ago(100), summary: 'web: no pod is Ready' }],
+      diagnosis: { evidence: [{ text: 'No pod is Ready.' }] },
+    });
+    expect(caseFileText(buildCaseFile(facts)).match(/no pod is Ready/gi)).toHaveLength(1);
+  });
+});
+
+it('lets the event loop turn once for each log', async () => {
+  let turns = 0;
+  const count = (): void => {
+    turns += 1;
+    next = setImmediate(count);
+  };
+  let next = setImmediate(count);
+  // This reader does no I/O, so it causes no turn.
+  await caseOf(shop()).finally(() => clearImmediate(next));
+  expect(turns).toBeGreaterThanOrEqual(Object.keys(shop().logs).length);
 });
 
 describe('the subject', () => {
