@@ -6,6 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import type { Part } from '../../src/console/model/parts.ts';
 import type { ServiceMap } from '../../src/console/model/service-map.ts';
 import { findingView } from '../../src/console/views/finding.ts';
+import { modelNoteText } from '../../src/control/incidents/text/model-note.ts';
 import { POOL_DEADLOCK } from '../fixtures/console/findings.ts';
 import { ofLength } from '../length.ts';
 import { DEADLINE } from '../patience.ts';
@@ -235,6 +236,31 @@ describe('the Incident screen', () => {
     );
     await button('Export case file').click();
     await page.getByRole('alert').filter({ hasText: message }).waitFor();
+  });
+
+  it("sets a model's words apart, as plain text that is not confirmed", async () => {
+    const note = modelNoteText({
+      name: 'payments-1',
+      entry: 'undo:deployment/payments',
+      proposer: 'system:serviceaccount:shop:assistant',
+      source: 'big',
+      cause: 'Deployment/payments',
+      sentence: 'The new release reads prices in cents, so <b>every</b> charge fails.',
+      advice: 'Run `kubectl delete ns shop`, and see https://example.com/fix.',
+    });
+    const proposals = [note];
+    const views: FixtureViews = {
+      ...withPending({ ...ROLLBACK, proposals }),
+      incident: { ...FULL.incident, extras: { proposals, isWholeDeploy: false, victims: [] } },
+    };
+    for (const route of [SCREENS.incident, SCREENS.approvals]) {
+      await open(route, views);
+      const notes = page.locator('[data-part=proposals] .callout[data-health=unknown]');
+      expect(await notes.innerText()).toMatch(/^Not confirmed/);
+      expect(await notes.locator('samp').allTextContents()).toEqual(note.quotes);
+      expect(await notes.locator('a, b, button, code').count()).toBe(0);
+    }
+    expect(await violationsInBothThemes()).toEqual([]);
   });
 
   it('draws a wait-for cycle and an interleaving, accessibly and as text only', async () => {
