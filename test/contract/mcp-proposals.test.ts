@@ -27,6 +27,12 @@ it('takes the official client from the status to a verified fix, with --demo', a
   expect(tools.filter((each) => !each.annotations?.readOnlyHint)).toMatchObject([
     { name: 'propose' },
   ]);
+  // Some clients drop a tool whose schema has a union, and some models send null for what they omit.
+  expect(JSON.stringify(tools.map((each) => each.inputSchema))).not.toMatch(/"anyOf"|"null"/);
+  expect(tools.find((each) => each.name === 'propose')?.inputSchema).toMatchObject({
+    required: ['file', 'items', 'sentence', 'entry'],
+    additionalProperties: false,
+  });
   const status = await call('status');
   const { name } = status.openIncidents.rows[0];
   const reads = [
@@ -34,10 +40,15 @@ it('takes the official client from the status to a verified fix, with --demo', a
     await call('why', { workload: 'web' }),
     ...(await Promise.all(['service_graph', 'verify', 'scan'].map((each) => call(each)))),
   ];
-  const file = await call('case_file', { incident: name });
+  const file = await call('case_file', { incident: name, workload: null });
   for (const text of [...QUOTES, `- ${UNDO}:`]) expect(file.caseFile).toContain(text);
 
-  const proposed = await call('propose', { file: file.file, ...ANSWER });
+  const proposed = await call('propose', {
+    file: file.file,
+    ...ANSWER,
+    advice: 'Look. '.repeat(200),
+    model: null,
+  });
   expect(proposed).toMatchObject({
     isFinal: false,
     action: { phase: 'AwaitingApproval' },

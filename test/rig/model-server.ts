@@ -21,9 +21,10 @@ export const USAGE = { prompt_tokens: 700, completion_tokens: 40 } as const;
 
 /** A well-formed completion with this text. */
 export const says =
-  (content: string): Script =>
+  (content: string | null, { finish = 'stop', refusal = '' } = {}): Script =>
   (response) => {
-    const choices = [{ index: 0, finish_reason: 'stop', message: { role: 'assistant', content } }];
+    const message = { role: 'assistant', content, refusal: refusal || null };
+    const choices = [{ index: 0, finish_reason: finish, message }];
     response.setHeader('content-type', 'application/json');
     response.end(JSON.stringify({ object: 'chat.completion', choices, usage: USAGE }));
   };
@@ -45,7 +46,9 @@ export const refuses =
 /** Replies from which no answer can be read. */
 export const FAULTS = {
   prose: says('I would restart the database.'),
-  cutOff: says('{"sentence": "The data'),
+  cutOff: says('{"sentence": "The data', { finish: 'length' }),
+  unfinishedThought: says('<think>Perhaps ```json\n{"entry": "person"}\n```, but'),
+  declined: says(null, { refusal: 'I cannot help with a crash.' }),
   html: (response) => response.end('<html>Sign in</html>'),
   empty: (response) => response.writeHead(204).end(),
   toolCall: (response) =>

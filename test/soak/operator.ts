@@ -28,6 +28,7 @@ import {
 } from '../../src/offline/simulate/in-process-analysis.ts';
 import { Loop } from '../../src/operator/manager/loop.ts';
 import { loopLookups } from '../../src/operator/manager/loop-lookups.ts';
+import type { LoopObserver } from '../../src/operator/manager/ports.ts';
 import { FaultPort } from '../model/fault-port.ts';
 import { ModelLeadership } from '../model/lease.ts';
 import { APPROVALS, revertOption } from '../model/people.ts';
@@ -73,6 +74,7 @@ export interface Surroundings {
   readonly readMigrationLog?: HealingPorts['readPodLog'];
   readonly singleProcessOomKill?: boolean;
   readonly model?: ModelEndpoint | undefined;
+  readonly observer?: LoopObserver;
 }
 
 /** Gives an operator other surroundings, such as ones that record what it sends. */
@@ -193,6 +195,7 @@ export class Operator {
         ...(around.readLog && { readLog: around.readLog }),
         ...(around.readPodLog && { readPodLog: around.readPodLog }),
         model: around.model,
+        ...(around.observer && { observer: around.observer }),
         denials: () => [],
         detectorFailures: () => engine.failures(),
       },

@@ -64,7 +64,13 @@ const proposeTool = (files: CaseFiles): Tool => ({
     {
       file: z.string().max(64).describe('The `file` that case_file returned.'),
       ...answerSchema.shape,
-      advice: answerSchema.shape.advice.default(null),
+      cause: z
+        .string()
+        .optional()
+        .describe(
+          'The workload at fault, as Kind/name. Omit it if the case file does not show the cause.',
+        ),
+      advice: z.string().optional().describe('What a user should do or check.'),
       model: z
         .string()
         .min(1)

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as fc from 'fast-check';
 import { expect, it, vi } from 'vitest';
+import { createMetrics } from '../../../src/base/instrumentation/metrics.ts';
+import { observeLoop } from '../../../src/operator/observers.ts';
 import { ofLength } from '../../length.ts';
 import { say as decide } from '../../model/people.ts';
 import { DEADLINE } from '../../patience.ts';
-import { answers, FAULTS, type ModelQuestion, type Script } from '../../rig/model-server.ts';
+import { answers, FAULTS, type ModelQuestion, type Script, USAGE } from '../../rig/model-server.ts';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { say } from '../../unit/cli/canned-cluster.ts';
 import { ours } from '../loop/revert-stage.ts';
@@ -59,7 +61,7 @@ it('makes a proposal of the answer, and sends the bytes that the plugin prints',
   expect((await printed)?.out).toBe(`${model.requests[0]?.bytes}\n`);
 });
 
-it('calls only for a namespace that opts in, and reads no more than it does anyway', async () => {
+it('calls only for a namespace that opts in, once it can record the call, and reads no more than it does anyway', async () => {
   const world = await modelStage(chooses('person'), { optIn: null });
   await world.run(120);
   for (const value of ['false', 'True', '']) {
@@ -67,8 +69,13 @@ it('calls only for a namespace that opts in, and reads no more than it does anyw
     await world.run(6);
   }
   expect([world.model.requests, world.reads]).toEqual([[], []]);
+  world.stage.isDenied = ({ body }) => JSON.stringify(body ?? '').includes('"modelCalls"');
   world.annotate('true');
-  await world.run(6);
+  await world.run(15);
+  expect(world.model.requests).toEqual([]);
+  world.stage.isDenied = () => false;
+  await world.run(15);
+  expect(resultsOf(world)).toEqual(['Proposed']);
   expect(world.model.requests).toHaveLength(1);
   expect(world.reads.filter((path) => /\/(log|configmaps|secrets)/.test(path))).toEqual([
     '/api/v1/namespaces/shop/configmaps/db',
@@ -76,12 +83,14 @@ it('calls only for a namespace that opts in, and reads no more than it does anyw
   ]);
 });
 
-it('repeats no call after a failure or under a new leader, and makes three at most', async () => {
-  const world = await modelStage(FAULTS.rateLimited);
+it('repeats no call after a failure or under a new leader, makes three at most, and counts them', async () => {
+  const metrics = createMetrics();
+  const world = await modelStage(FAULTS.rateLimited, { observer: observeLoop(metrics, vi.fn()) });
   await called(world);
   world.stage.kill();
   await world.run(90);
   expect(resultsOf(world)).toEqual(['RateLimited']);
+  world.model.script = chooses('outside');
   for (const round of [1, 2, 3]) {
     editIncident(world, ({ modelCalls }) =>
       Object.assign(modelCalls.at(-1), { evidence: `${round}` }),
@@ -91,6 +100,14 @@ it('repeats no call after a failure or under a new leader, and makes three at mo
   }
   expect(world.model.requests).toHaveLength(3);
   expect(world.proposals()).toEqual([]);
+  expect((await metrics.modelCalls.get()).values).toMatchObject([
+    { labels: { result: 'RateLimited' }, value: 1 },
+    { labels: { result: 'InvalidAnswer' }, value: 2 },
+  ]);
+  expect((await metrics.modelTokens.get()).values).toMatchObject([
+    { labels: { type: 'prompt' }, value: 2 * USAGE.prompt_tokens },
+    { labels: { type: 'completion' }, value: 2 * USAGE.completion_tokens },
+  ]);
 });
 
 it('keeps to the daily cap under a new leader, and if the record of a call is removed', async () => {
@@ -102,16 +119,6 @@ it('keeps to the daily cap under a new leader, and if the record of a call is re
   editIncident(world, (status) => delete status.modelCalls);
   await world.run(10);
   expect(world.model.requests).toHaveLength(1);
-});
-
-it('makes no call that it cannot record', async () => {
-  const world = await modelStage(chooses('person'));
-  world.stage.isDenied = ({ body }) => JSON.stringify(body ?? '').includes('"modelCalls"');
-  await world.run(120);
-  expect(world.model.requests).toEqual([]);
-  world.stage.isDenied = () => false;
-  await world.run(15);
-  expect(resultsOf(world)).toEqual(['Proposed']);
 });
 
 it('heals while the model is silent', async () => {

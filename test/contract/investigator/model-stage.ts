@@ -45,7 +45,7 @@ const transportOf = ({ server, clock }: RevertStage, log: string, reads: string[
  */
 export const modelStage = async (
   script: Script,
-  { optIn = 'true', flags = [], log = 'ERROR connection refused' }: Json = {},
+  { optIn = 'true', flags = [], log = 'ERROR connection refused', observer }: Json = {},
 ) => {
   const model = await startModelServer(script);
   const reads: string[] = [];
@@ -66,7 +66,7 @@ export const modelStage = async (
         calls.pending.add(call);
         return call;
       };
-      prepared.surroundings = { model: { ...endpoint, ask } };
+      prepared.surroundings = { model: { ...endpoint, ask }, observer };
     },
   });
   const close = async (): Promise<void> => {

@@ -50,8 +50,7 @@ export class ModelCaller {
     for (const incident of incidents)
       for (const call of incident.status?.modelCalls ?? []) this.#count(incident, call);
     for (const [key, { atMs }] of this.#calls) if (nowMs - atMs >= DAY_MS) this.#calls.delete(key);
-    const byNamespace = Map.groupBy(incidents, ({ metadata }) => metadata.namespace);
-    const tasks = [...byNamespace.keys()]
+    const tasks = [...new Set(incidents.map(({ metadata }) => metadata.namespace))]
       .filter((namespace) => this.#maySend(namespace))
       .map((namespace) => ({ namespace, run: () => this.#serve(namespace, signal) }));
     void serveTasks(this.#queue, tasks, signal);
@@ -131,9 +130,9 @@ export class ModelCaller {
 
   async #propose(file: CaseFile, unchecked: unknown, proposer: string): Promise<Outcome> {
     const answer = answerSchema.safeParse(unchecked).data;
-    const made = answer
-      ? proposalFrom(file, answer, { proposer, source: this.#model.name })
-      : { problem: 'the answer does not follow the schema' };
+    if (!answer)
+      return { result: 'InvalidAnswer', message: 'the answer does not follow the schema' };
+    const made = proposalFrom(file, answer, { proposer, source: this.#model.name });
     if ('problem' in made) return { result: 'InvalidAnswer', message: made.problem };
     const reply = await this.#ports.cluster.send({
       ...PROPOSALS,

@@ -38,21 +38,41 @@ const count = z.int32().min(0);
 const usageSchema = z.object({
   usage: z.object({ prompt_tokens: count, completion_tokens: count }),
 });
-const contentSchema = z.object({
-  choices: z.array(z.object({ message: z.object({ content: z.string() }) })),
+const text = z.string().catch('');
+const choicesSchema = z.object({
+  choices: z.array(
+    z.object({ finish_reason: text, message: z.object({ content: text, refusal: text }) }),
+  ),
 });
+
+/** A server that does not enforce the schema may add reasoning, in which a draft is no answer, and a code fence. */
+const jsonIn = (content = ''): unknown => {
+  const said = content.replace(/^.*<\/think>|^\s*<think>.*/s, '');
+  return parseJson(content) ?? parseJson(said) ?? parseJson(/```(?:json)?(.*)```/s.exec(said)?.[1]);
+};
 
 const replyOf = (completion: unknown, token: string): ModelReply => {
   const usage = usageSchema.safeParse(completion).data?.usage;
   const tokens = usage && {
     tokens: { prompt: usage.prompt_tokens, completion: usage.completion_tokens },
   };
-  const answer = parseJson(contentSchema.safeParse(completion).data?.choices[0]?.message.content);
-  if (answer === undefined) {
-    const message = 'the reply is too long, or has no JSON: the server must support `json_schema`';
-    return { ...tokens, result: 'InvalidAnswer', message };
-  }
-  return { ...tokens, answer: redactFields(answer, /^(?:sentence|advice)$/, token ? [token] : []) };
+  const choice = choicesSchema.safeParse(completion).data?.choices[0];
+  const answer = jsonIn(choice?.message.content);
+  if (answer !== undefined)
+    return {
+      ...tokens,
+      answer: redactFields(answer, /^(?:sentence|advice)$/, token ? [token] : []),
+    };
+  const invalid = (message: string): ModelReply => ({
+    ...tokens,
+    result: 'InvalidAnswer',
+    message,
+  });
+  if (choice?.finish_reason === 'length')
+    return invalid('the answer was cut off: give the model more context, or less reasoning');
+  if (choice?.message.refusal || choice?.finish_reason === 'content_filter')
+    return invalid("the model or the server's content filter declined to answer");
+  return invalid('the reply is too long, or has no JSON: the server must support `json_schema`');
 };
 
 const refusalOf = (status: number): ModelFailure => {

@@ -2,6 +2,7 @@
 /** All that the operator sends to a model. The plugin prints the same. Pure. */
 
 import { z } from 'zod';
+import { PROPOSAL_LIMITS as MAX } from '../../../api/healing-proposal.ts';
 import type { CaseFile } from '../case-file/case-file.ts';
 import { caseFileText } from '../case-file/text.ts';
 import { answerSchema } from '../proposals/answer.ts';
@@ -21,8 +22,16 @@ const MAX_OUTPUT_TOKENS = 4_096;
 
 /** Builds the body of `POST /chat/completions`. */
 export const modelRequest = (file: CaseFile, model: string) => {
-  const entry = z.enum(file.menu.map(({ id }) => id));
-  const { $schema: _, ...schema } = z.toJSONSchema(answerSchema.extend({ entry }));
+  const { cause, items, sentence, advice } = answerSchema.shape;
+  // Strict mode allows no default. A server that enforces the limits keeps a small model from rambling.
+  const strict = answerSchema.extend({
+    cause: cause.unwrap().unwrap().max(MAX.object).nullable(),
+    items: items.max(MAX.items),
+    sentence: sentence.max(MAX.sentence),
+    entry: z.enum(file.menu.map(({ id }) => id)),
+    advice: advice.unwrap().unwrap().max(MAX.advice).nullable(),
+  });
+  const { $schema: _, ...schema } = z.toJSONSchema(strict);
   return {
     model,
     messages: [

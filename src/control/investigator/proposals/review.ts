@@ -107,8 +107,7 @@ export const review = (proposal: HealingProposal, facts: ReviewFacts): Review =>
     return refused('NotOnMenu', '`entry` is not on the menu of the Incident, or no longer');
   if (entry.fix === undefined) return { result: 'Noted', message: 'the Incident shows it' };
   if (entry.version !== spec.targetVersion) return stale('the target was deployed or replaced');
-  const { foldedInto } = incident.status ?? {};
-  if (foldedInto !== undefined)
+  if (incident.status?.foldedInto !== undefined)
     return refused(
       'Inhibited',
       'the Incident is a symptom of another: propose for its `foldedInto`',

@@ -6,7 +6,14 @@ import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { askModel } from '../../../../../src/control/investigator/endpoint/client.ts';
 import { modelRequest } from '../../../../../src/control/investigator/endpoint/request.ts';
 import { PATIENCE_MS } from '../../../../patience.ts';
-import { answers, FAULTS, startModelServer, USAGE } from '../../../../rig/model-server.ts';
+import {
+  answers,
+  FAULTS,
+  refuses,
+  says,
+  startModelServer,
+  USAGE,
+} from '../../../../rig/model-server.ts';
 import { TINY_CASE } from './tiny-case.ts';
 
 const TOKEN = 'zorb-quux-17';
@@ -61,6 +68,8 @@ it('takes nothing from the variables of the library', async () => {
 it.each([
   ['prose', 'InvalidAnswer'],
   ['cutOff', 'InvalidAnswer'],
+  ['unfinishedThought', 'InvalidAnswer'],
+  ['declined', 'InvalidAnswer'],
   ['html', 'InvalidAnswer'],
   ['empty', 'InvalidAnswer'],
   ['toolCall', 'InvalidAnswer'],
@@ -76,6 +85,38 @@ it.each([
   expect(reply).toMatchObject({ result });
   expect(server.requests).toHaveLength(1);
   expect(JSON.stringify(reply)).not.toMatch(/zorb|crash/);
+});
+
+it('tells a cut, a refusal and prose apart', async () => {
+  const replies = new Set<string>();
+  for (const fault of [FAULTS.cutOff, FAULTS.declined, FAULTS.prose]) {
+    server.script = fault;
+    replies.add(JSON.stringify(await ask()));
+  }
+  expect(replies.size).toBe(3);
+});
+
+it.each([
+  '<think>Is it {"entry": "nothing"}?</think>\nANSWER',
+  'The template has opened the tag.</think>ANSWER',
+  '```\nANSWER\n```',
+  '<think>```json\n{}\n```</think>\nHere it is:\n```json\nANSWER\n```\nGood luck.',
+])('finds the answer in %j', async (text) => {
+  const answer = { ...ANSWER, advice: 'Run ```ls```.' };
+  server.script = says(text.replace('ANSWER', JSON.stringify(answer)));
+  expect(await ask()).toMatchObject({ answer });
+});
+
+it('suits a server that refuses defaults, optional fields and `max_tokens`', async () => {
+  server.script = (response, question) =>
+    (/"(default|\$schema|max_tokens)":/.test(question.bytes)
+      ? refuses(400)
+      : answers(() => ANSWER))(response, question);
+  expect(await ask()).toMatchObject({ answer: ANSWER });
+  expect(REQUEST.response_format.json_schema.schema).toMatchObject({
+    required: Object.keys(ANSWER),
+    additionalProperties: false,
+  });
 });
 
 it.each(['late', 'stalled'] as const)('ends a call that is %s', async (fault) => {
