@@ -67,7 +67,7 @@ interface Group {
 
 const MAX = {
   templates: 30,
-  past: 8,
+  quietTemplates: 8,
   similar: 50,
   part: 2_000,
   quote: 360,
@@ -246,13 +246,10 @@ export const digestOf = (lines: readonly TimedLine[], setting: Setting): LogDige
       return { ...seen, last, trend: trendOf(seen, span, setting) };
     })
     .sort((a, b) => a.last.line - b.last.line);
-  // What ended before the fault is mostly the start of the program.
-  const isPast = ({ lastMs, trend }: Candidate): boolean =>
-    trend === undefined && lastMs < setting.sinceMs - ONSET_MARGIN_MS;
-  let past = 0;
+  // A log that ended before the fault mostly has the start of its program.
+  const isQuiet = span.lastMs < setting.sinceMs - ONSET_MARGIN_MS;
   const templates = ranksOf(candidates, setting)
-    .filter(([each]) => !isPast(each) || ++past <= MAX.past)
-    .slice(0, MAX.templates)
+    .slice(0, isQuiet ? MAX.quietTemplates : MAX.templates)
     .sort(([a], [b]) => a.last.line - b.last.line)
     .flatMap(([{ last, ...rest }, rank]) => {
       const text = textOf(last, texts[last.line] ?? '', setting.isWithheld);

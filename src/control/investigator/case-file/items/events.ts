@@ -14,9 +14,9 @@ import type { Lane } from '../shares.ts';
 import { listed, shortened, timesText } from '../wording.ts';
 
 const MAX = { events: 400, message: 420, objects: 3 } as const;
-/** The steps of every start and end, which the pods and Jobs show better. */
+/** The steps of every start and end, which the pods and Jobs show better. A hook's Job may leave only `Completed`. */
 const ROUTINE =
-  /^(?:Scheduled|Pull(?:ing|ed)|Created|Started|Successful(?:Create|Delete)|Completed|SawCompletedJob|NoPods)$/;
+  /^(?:Scheduled|Pull(?:ing|ed)|Created|Started|Successful(?:Create|Delete)|SawCompletedJob|NoPods)$/;
 const WAIT = /^Failed(?:Scheduling|Binding)$/;
 
 /** Any program that may create an Event chooses its reason and the name of its object. */

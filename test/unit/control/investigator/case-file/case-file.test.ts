@@ -224,11 +224,13 @@ describe('what would mislead', () => {
     expect(await about('Log', [], { 'web-a/current': log(lines) })).toContain('500 x4');
   });
 
-  it('shows few lines from before the fault, and the last among them', async () => {
+  it('shortens only a log that ended before the fault, and keeps its last line', async () => {
     const lines = WORDS.map((word, index) => [500 - index, `INFO ${word} is ready`] as const);
     const text = await about('Log', [], { 'web-a/current': log(lines) });
     expect(text.match(/ is ready/g)).toHaveLength(8);
     expect(text).toContain('schema is ready');
+    const active = await about('Log', [], { 'web-a/current': log([...lines, [5, 'INFO done']]) });
+    expect(active.match(/ is ready/g)).toHaveLength(WORDS.length);
   });
 
   it('has a sentence once that the Incident has in several fields', async () => {
