@@ -31,11 +31,7 @@ export interface SeenIncident {
 
 export interface SeenAction {
   readonly metadata: { readonly name: string };
-  readonly spec: {
-    readonly action: object;
-    readonly workload: { readonly name: string };
-    readonly revert?: { readonly helm?: object };
-  };
+  readonly spec: { readonly action: object; readonly workload: { readonly name: string } };
   readonly status?: { readonly phase: string; readonly actedAt?: string };
 }
 

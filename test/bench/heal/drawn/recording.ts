@@ -52,7 +52,7 @@ export interface RecordedAction {
     readonly spec: {
       readonly approvalCase?: { readonly reasons: readonly string[] };
       readonly together?: readonly Workload[];
-      readonly revert?: { readonly kind: string; readonly name: string };
+      readonly revert?: { readonly kind: string; readonly name: string; readonly helm?: object };
     };
   };
 }
