@@ -30,13 +30,12 @@ import { RECOVERY_LAG_MS } from '../../../diagnose/faults/cases.ts';
 import type { PlanInput } from '../../../plan/remedy.ts';
 import { actsOnGuess } from '../steps.ts';
 import { ROUNDING_MS } from '../timestamps.ts';
+import { haveFailuresPassed, TRANSIENT_MS } from './passing-failures.ts';
 import { MIN_CRASHES } from './pods.ts';
 import { changesWorkload, hasNewImage, type Scope, showsInRequests } from './scope.ts';
 
 /** After this time, a ConfigMap that cannot be read again is no longer waited for. */
 const REREAD_MS = 90_000;
-/** Most passing symptoms of a rollout end within this time, such as the exits of pods that wait for one another. */
-const TRANSIENT_MS = 60_000;
 /**
  * Requests that fail this long after the last new pod became Ready were not dropped by the rollout. Most verdicts on a
  * release have come by then too, so that few requests are overtaken by an automatic rollback.
@@ -343,5 +342,7 @@ export const awaitedBy = (scope: Scope, problem: PlanInput, step: PlanStep): str
   if (!isCertain && mayBeUndone(scope, nowMs))
     return 'it is clear that the symptoms outlast the revert of its other part';
   if (!isCertain && mayBeRolloutGap(scope, onsetMs, nowMs)) return OUTLASTS_ROLLOUT;
+  if (scope.releases(scope.first.ref) && haveFailuresPassed(context.symptoms, nowMs))
+    return OUTLASTS_ROLLOUT;
   return asksAtOnce(scope, problem, step) ? undefined : awaitedOfRollout(scope, problem, onsetMs);
 };
