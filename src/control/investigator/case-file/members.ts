@@ -4,6 +4,7 @@
 import { selectorMatches } from '../../../base/domain/cluster/label-selector.ts';
 import { forbidsLogQuotes } from '../../../base/domain/cluster/marks.ts';
 import { WATCHED_KINDS } from '../../../base/domain/cluster/workload-kinds.ts';
+import { JOBS } from '../../../base/domain/cluster/workloads/batch.ts';
 import type { KubeObject } from '../../../kubernetes/client/resource.ts';
 import { configMapsOf, configurationOf } from '../../../kubernetes/objects/configuration.ts';
 import { controllerOf } from '../../../kubernetes/objects/pod-facts.ts';
@@ -50,7 +51,7 @@ export const nearest = (members: readonly Member[]): readonly Member[] =>
 /** Makes the function that follows an object to the workload at the top of its owners, as `Kind/name`. */
 export const ownerIn = (facts: CaseObjects): ((key: string) => string) => {
   const owners = new Map(
-    ofKind(facts, 'Pod', 'ReplicaSet', 'Job').flatMap((raw) => {
+    ofKind(facts, 'Pod', 'ReplicaSet', JOBS.kind).flatMap((raw) => {
       const owner = controllerOf(raw);
       return owner ? [[keyOf(raw), workloadKey(owner)]] : [];
     }),

@@ -35,7 +35,7 @@ export interface MenuFacts {
 /** A fix with its target. */
 export type MenuFix = { readonly workload: WorkloadRef } & (
   | { readonly type: 'undo' | 'restart-workload' }
-  | { readonly type: 'restart'; readonly podUid: string }
+  | { readonly type: 'restart-pod'; readonly podUid: string }
   | {
       readonly type: 'raise-limit';
       readonly container: string;
@@ -66,7 +66,7 @@ const RELEASE_LABEL = 'app.kubernetes.io/instance';
 /** Whether a policy step's action carries out a type of fix. */
 export const CARRIES_OUT: Readonly<Record<MenuFix['type'], (action: string) => boolean>> = {
   undo: isUndo,
-  restart: isTrialRestart,
+  'restart-pod': isTrialRestart,
   'restart-workload': isTrialRestart,
   'raise-limit': (action) =>
     traitsOf(action).role === 'Trial' && traitsOf(action).effect === 'LimitRaised',
@@ -116,7 +116,7 @@ const restartsOf = (incident: Incident, { workload, pods }: MenuWorkload): reado
     .map(({ name, uid }) => ({
       id: `restart:pod/${name}`,
       text: `Replace this ${pods.length > 1 ? 'one' : 'only'} pod of ${workload.ref.name}.`,
-      fix: { type: 'restart', workload: workload.ref, podUid: uid },
+      fix: { type: 'restart-pod', workload: workload.ref, podUid: uid },
       version: uid,
     }));
 };
@@ -171,7 +171,7 @@ export const doesTheSame = (record: HealingAction, fix: MenuFix): boolean => {
     )
   )
     return false;
-  if (fix.type === 'restart')
+  if (fix.type === 'restart-pod')
     return traitsOf(action).effect === 'Replaced' && target.uid === fix.podUid;
   if (!CARRIES_OUT[fix.type](action)) return false;
   if (fix.type === 'restart-workload') return record.spec.trial?.suspicion !== 'OneReplica';

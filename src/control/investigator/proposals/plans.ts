@@ -121,7 +121,7 @@ const ofEntry = (
   { pods }: TrialSubject,
   fix: MenuFix,
 ): RestartProposal | undefined => {
-  if (fix.type !== 'restart') return trial;
+  if (fix.type !== 'restart-pod') return trial;
   const pod = pods.find(({ uid }) => uid === fix.podUid);
   if (pod === undefined) return undefined;
   // The preconditions of a store refuse one of several replicas.

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** What has changed: by the Incident, by the revisions of pod templates, and by the times in `managedFields`. */
 
+import { CRON_JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { isRecord } from '../../../../base/domain/runtime/json.ts';
 import { counted } from '../../../../base/domain/text/format.ts';
 import { redact } from '../../../../base/domain/text/redact.ts';
@@ -134,7 +135,8 @@ const writesOf = (raw: KubeObject) => {
 const writeLines = (facts: CaseFacts): readonly LaneLine[] => {
   const writes = ofKind(facts, ...facts.objects.keys().filter((kind) => !UNWRITTEN.test(kind)))
     .filter(
-      (raw) => raw.metadata.name !== 'kube-root-ca.crt' && controllerOf(raw)?.kind !== 'CronJob',
+      (raw) =>
+        raw.metadata.name !== 'kube-root-ca.crt' && controllerOf(raw)?.kind !== CRON_JOBS.kind,
     )
     .flatMap(writesOf)
     .sort((a, b) => b.atMs - a.atMs);

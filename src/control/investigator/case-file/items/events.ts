@@ -32,7 +32,7 @@ const messageText = (raw: KubeObject, isWithheld: boolean): string => {
     ? withQuotedOutput(event, () => isWithheld).message
     : (toldEvent(raw)?.message ??
       // Unless a probe has failed, the message only names the container, which the filter often drops.
-      (event.reason === 'Killing' ? 'a container was told to stop' : filteredEvent(event)));
+      (event.reason === 'Killing' ? 'the kubelet is stopping a container' : filteredEvent(event)));
   return shortened(isWithheld ? withoutQuotes(text) : text, MAX.message);
 };
 

@@ -67,7 +67,7 @@ const symptomTexts = (status: IncidentStatus, { sinceMs, nowMs }: CaseFacts) => 
       ),
     ),
     outage &&
-      !evidence.some(({ summary }) => summary.includes(outage.message)) &&
+      !evidence.some(({ type, workload }) => type === 'Outage' && workload === outage.workload) &&
       `${outage.workload}: ${outage.reason}: ${outage.message}`,
     shift &&
       `Good responses fell from ${shift.formerPercent} % to ${shift.percent} %; status ${shift.status} rose most.`,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /** One lane for each workload: its state, its Jobs and pods, and then how its containers are set up. */
 
+import { JOBS } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { maskedLines, quoteOf } from '../../../../base/domain/telemetry/log-text.ts';
 import { logQuote, withoutQuotes } from '../../../../base/domain/telemetry/quotation.ts';
 import { counted, wholeMib } from '../../../../base/domain/text/format.ts';
@@ -196,7 +197,7 @@ const volumesText = (spec: unknown): string => {
 const laneOf = (scene: Scene): Lane => {
   const { facts, member } = scene;
   const { key, raw, pods, weight } = member;
-  const jobs = ofKind(facts, 'Job')
+  const jobs = ofKind(facts, JOBS.kind)
     .filter((job) => raw !== undefined && controllerOf(job)?.uid === raw.metadata.uid)
     .sort((a, b) => createdMsOf(b) - createdMsOf(a));
   const template = templateOf(member);

@@ -238,7 +238,9 @@ describe('what would mislead', () => {
     const facts = (await gatherCase(readerOf(shop()).reader, subject, NOW_MS))!;
     Object.assign(facts.incident!.status!, {
       outage: { workload: 'web', reason: 'NotReady', message: 'no pod is Ready' },
-      evidence: [{ observedAt: ago(100), summary: 'web: no pod is Ready' }],
+      evidence: [
+        { type: 'Outage', workload: 'web', observedAt: ago(100), summary: 'web: no pod is Ready' },
+      ],
       diagnosis: { evidence: [{ text: 'No pod is Ready.' }] },
     });
     expect(caseFileText(buildCaseFile(facts)).match(/no pod is Ready/gi)).toHaveLength(1);
