@@ -117,7 +117,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" | 
 {{- with .Values.otlp.tls.clientCASecret }}{{ $mounts = append $mounts (dict "volume" "otlp-client-ca" "secret" . "folder" "client-ca" "only" "ca.crt") }}{{ end -}}
 {{- with .Values.otlp.auth.existingSecret }}{{ $mounts = append $mounts (dict "volume" "otlp-senders" "secret" . "folder" "senders") }}{{ end -}}
 {{- with .Values.notices.existingSecret }}{{ $mounts = append $mounts (dict "volume" "notices" "secret" . "folder" "notices") }}{{ end -}}
-{{- with and .Values.model.url .Values.model.existingSecret }}{{ $mounts = append $mounts (dict "volume" "model" "secret" . "folder" "model" "only" "token") }}{{ end -}}
+{{- with and (.Values.model).url (.Values.model).existingSecret }}{{ $mounts = append $mounts (dict "volume" "model" "secret" . "folder" "model" "only" "token") }}{{ end -}}
 {{- with .Values.quorum.existingSecret }}{{ $mounts = append $mounts (dict "volume" "quorum" "secret" . "folder" "quorum") }}{{ end -}}
 {{- with .Values.gitops.existingSecret }}{{ $mounts = append $mounts (dict "volume" "git" "secret" . "folder" "git") }}{{ end -}}
 {{- with .Values.gitops.argocd.existingSecret }}{{ $mounts = append $mounts (dict "volume" "argocd" "secret" . "folder" "argocd") }}{{ end -}}

@@ -20,7 +20,7 @@ rules:
   {{- if .Values.rbac.configMaps }}
   {{- .Files.Get "files/config-map-rules.yaml" | trim | nindent 2 }}
   {{- end }}
-  {{- if .Values.model.url }}
+  {{- if (.Values.model).url }}
   {{- .Files.Get "files/model-rules.yaml" | trim | nindent 2 }}
   {{- end }}
   {{- if .Values.readPodLogs }}
