@@ -35,7 +35,7 @@ export const required = <T>({ value, missing }: Part<T>): T => {
 
 type Source = { reader: Reader; settings: ConsoleSettings };
 
-/** What stands in for the cluster, the machine's clock and the operator's query routes in the demo. */
+/** The demo's simulated cluster, clock and query routes. */
 export interface Simulation {
   readonly cluster: Cluster;
   readonly clock: Clock;
