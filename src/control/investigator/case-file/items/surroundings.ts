@@ -61,16 +61,20 @@ const serviceText = (raw: KubeObject, facts: CaseFacts): string => {
 /** Filters and matches of headers are left out, since they may have a token. */
 const routeText = (raw: KubeObject, facts: CaseFacts): string => {
   const services = ofKind(facts, 'Service').map(({ metadata }) => metadata.name);
+  // A path may be a token too, so it is a value like any other.
+  const pathText = (path: string | undefined): string =>
+    !path || path === '/' ? '/' : ` path ${settingText('path', path, withholdsShared(facts))}`;
   const rules = rulesOf(raw).map(({ host, path, service, port }) => {
     const isMissing = facts.objects.has('Service') && !services.includes(service);
-    return `${host}${path || '/'} -> Service ${service}:${port}${isMissing ? ' (does not exist)' : ''}`;
+    return `${host}${pathText(path)} -> Service ${service}:${port}${isMissing ? ' (does not exist)' : ''}`;
   });
   const exact = listAt(raw, 'spec', 'rules')
     .flatMap((rule) => listAt(rule, 'http', 'paths'))
     .filter((each) => at(each, 'pathType') === 'Exact');
   return listed([
     ...rules,
-    exact.length > 0 && `only exact matches of ${exact.map((each) => at(each, 'path')).join(' ')}`,
+    exact.length > 0 &&
+      `only exact matches of ${exact.map((each) => pathText(textAt(each, 'path'))).join('')}`,
     textAt(raw, 'spec', 'ingressClassName').replace(/^./, 'class $&'),
     annotationsText(raw, facts),
   ]);
