@@ -18,9 +18,16 @@ import { BAD, GOOD, ours, RevertStage } from './revert-stage.ts';
 const LOGIN = { namespace: 'shop', name: 'login' };
 
 /** A release whose `api` reads a Secret at its start, and exits on a bad key. The policy waives all that it can. */
-const released = async ({ hasChecksum = false, isStateful = false, restartPods = true } = {}) => {
+const released = async ({
+  hasChecksum = false,
+  isStateful = false,
+  restartPods = true,
+  triggers = undefined as Json,
+} = {}) => {
+  let env: Json[] = [];
   const deploy = (stage: RevertStage, key: string): void => {
     const api = deployment('api', '1', []);
+    api.spec.template.spec.containers[0].env = env;
     api.spec.template.spec.containers[0].envFrom = [{ secretRef: { name: LOGIN.name } }];
     api.spec.template.metadata.annotations = hasChecksum ? { 'checksum/secret': key.at(-2) } : {};
     if (isStateful) {
@@ -34,6 +41,7 @@ const released = async ({ hasChecksum = false, isStateful = false, restartPods =
   const stage = await RevertStage.healthy({
     policy: {
       targets: [{ name: 'all', kind: isStateful ? 'StatefulSet' : 'Deployment', selector: {} }],
+      ...(triggers && { triggers }),
       actions: [
         { name: 'back', rollback: {} },
         {
@@ -72,13 +80,40 @@ const released = async ({ hasChecksum = false, isStateful = false, restartPods =
     deploy(stage, GOOD);
     return 'Done' as const;
   };
-  return { stage, upgrade, rollBack };
+  const addVariable = (): void => {
+    env = [{ name: 'LOG', value: 'debug' }];
+    deploy(stage, GOOD);
+  };
+  return { stage, upgrade, rollBack, addVariable };
 };
 
 const endings = ({ server, records }: RevertStage) => ({
   actions: records.map(({ status }) => `${status.phase} ${status.reason}`),
   incidents: server.peek(ours('incidents')).map(({ status }: Json) => status.outcome),
 });
+
+// The times differ in when the next scrape shows the revision.
+it.each([0, 10, 20])(
+  'leaves an earlier upgrade that has served well (%i s later)',
+  async (lateS) => {
+    const triggers = ['unavailable', 'crashLoop', 'rolloutRegression'].map((each) => ({
+      name: each.toLowerCase(),
+      [each]: {},
+    }));
+    const { stage, upgrade, addVariable } = await released({ triggers });
+    addVariable();
+    await stage.run(240 + lateS);
+    await upgrade(BAD);
+    expect(stage.incident.diagnosis.cause.kind).toBe('Configuration');
+    const suspects = stage.incident.changes.flatMap(({ suspect, type }: Json) =>
+      suspect ? type : [],
+    );
+    expect(
+      [suspects, stage.records.map(({ spec }) => spec.revert?.helm)],
+      stage.incident.message,
+    ).toMatchObject([['Secret'], [{ badRevision: 3, healthyRevision: 2 }]]);
+  },
+);
 
 it.each([
   ['restarts pods that keep their template', {}, ['deployments']],

@@ -24,6 +24,7 @@ import { healableIn } from '../../../../kubernetes/cache/targets.ts';
 import { attemptsOf, onlyAutomatic, wasTried } from '../../plan/candidates.ts';
 import type { ChangeContext, PlanInput, Remedy } from '../../plan/remedy.ts';
 import { isWorthAGuess } from './guess.ts';
+import { TRANSIENT_MS } from './revert/passing-failures.ts';
 import { revertFor, takingBack } from './revert/propose.ts';
 import { needsUndo, Scope } from './revert/scope.ts';
 import { asksAtOnce, awaitedBy } from './revert/timing.ts';
@@ -46,6 +47,20 @@ const sinceSuspect = (problem: PlanInput, { suspect }: Scope): PlanInput => ({
     return !wasInterrupted && suspect.change.atMs <= (actedAtMs ?? Infinity);
   }),
 });
+
+/** A template that has served well may fail because of a later Helm revision, which shows only with the next scrape. */
+const awaitsRevisions = (
+  { context, suspect: { change } }: Scope,
+  { nowMs }: PlanInput,
+): boolean => {
+  const onsetMs = Math.min(...context.symptoms.map(beganAtMs));
+  return (
+    change.kind === 'Template' &&
+    change.origin?.kind === 'Helm' &&
+    nowMs < onsetMs + TRANSIENT_MS &&
+    context.versions.hasServed(change, onsetMs)
+  );
+};
 
 /** The rollbacks of the revision's template: those of the diagnosis, or else one on a guess. */
 const historyFor = (problem: PlanInput, scope: Scope, writers: Writers): readonly Plan[] => {
@@ -129,6 +144,10 @@ const forSuspects = (problem: PlanInput, context: ChangeContext, writers: Writer
     if (first === undefined || isPlanned) continue;
     const scope = new Scope(context, suspect, suspects, first);
     scopes.push(scope);
+    if (awaitsRevisions(scope, problem)) {
+      plans.push(...onlyAutomatic(historyFor(problem, scope, writers)));
+      continue;
+    }
     const { revert } = writers;
     const patches =
       revert && !wasTried(sinceSuspect(problem, scope), revert)

@@ -116,7 +116,13 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   );
   // The reason that Kubernetes gives is more exact than "a change of configuration".
   const outageSaysMore = !blamesRelease && hasExactReason(fault);
-  if (first.verdict !== 'Possible' && areEditsOfOneWorkload && !outageSaysMore) {
+  // The blamed release is no suspect any more, and what came after it is.
+  const followsRelease = blamesRelease && first.change.kind === 'Secret';
+  if (
+    (first.verdict !== 'Possible' || followsRelease) &&
+    areEditsOfOneWorkload &&
+    !outageSaysMore
+  ) {
     // The pods of a rollback would load the changed Secret too.
     const isInNewPods = first.change.kind === 'Secret' && !isUndoneByAbort(first.workload.kind);
     return isInNewPods ? { ...blamed, overrules: true } : blamed;

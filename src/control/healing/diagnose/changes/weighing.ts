@@ -25,6 +25,7 @@ import {
   type WeighedChange,
 } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import {
+  belongsToRelease,
   deploysIn,
   isSameDeployer,
   type ServingHistory,
@@ -70,14 +71,19 @@ const weighCandidates = (
   history: ServingHistory | undefined,
 ): readonly WeighedChange[] => {
   const weighed = verdictsOn(candidates, fault);
-  const suspectsAtOnset = suspectsAmong(weighed, fault).filter((each) =>
-    cameWith(each.change, fault),
-  );
+  // Nothing shows what has changed in a Secret, so it would never outrank an earlier template.
+  const secrets = weighed.filter(({ change }) => change.kind === 'Secret');
+  const suspectsAtOnset = [weighed, secrets]
+    .flatMap((some) => suspectsAmong(some, fault))
+    .filter(({ change }) => cameWith(change, fault) && !change.mayBeUnchanged);
   // True for an earlier suspect that served well until the same deployer made a change with which the fault came.
   const hasServed = ({ change, verdict }: WeighedChange): boolean =>
     (verdict === 'Likely' || verdict === 'Possible') &&
     suspectsAtOnset.some(
-      (each) => isSameDeployer(each.change, change) && history?.hasServed(change, each.change.atMs),
+      ({ change: later }) =>
+        (isSameDeployer(later, change) ||
+          (later.kind === 'Secret' && belongsToRelease(later, change))) &&
+        history?.hasServed(change, later.atMs),
     );
   if (!weighed.some(hasServed)) return weighed;
   // The verdicts depend on each other, so all changes are weighed again with this new fact.
