@@ -92,6 +92,10 @@ const blameSuspectChange = (suspect: WeighedChange, fault: FaultFacts): Conclusi
   return { cause, suspect, doubt: doubtOf(suspect, fault) };
 };
 
+/** A Secret that is only possible is enough if the release that the analysis blames is no suspect any more. */
+const isStrong = ({ verdict, change }: WeighedChange, blamesRelease: boolean): boolean =>
+  verdict !== 'Possible' || (blamesRelease && change.kind === 'Secret');
+
 /** Decides whether the first suspect change is the cause, or only the first thing to check. */
 const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   const [first] = suspects;
@@ -116,13 +120,7 @@ const concludeFromSuspects = ({ suspects, fault }: Input): Conclusion => {
   );
   // The reason that Kubernetes gives is more exact than "a change of configuration".
   const outageSaysMore = !blamesRelease && hasExactReason(fault);
-  // The blamed release is no suspect any more, and what came after it is.
-  const followsRelease = blamesRelease && first.change.kind === 'Secret';
-  if (
-    (first.verdict !== 'Possible' || followsRelease) &&
-    areEditsOfOneWorkload &&
-    !outageSaysMore
-  ) {
+  if (isStrong(first, blamesRelease) && areEditsOfOneWorkload && !outageSaysMore) {
     // The pods of a rollback would load the changed Secret too.
     const isInNewPods = first.change.kind === 'Secret' && !isUndoneByAbort(first.workload.kind);
     return isInNewPods ? { ...blamed, overrules: true } : blamed;
