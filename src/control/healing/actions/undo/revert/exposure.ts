@@ -34,6 +34,7 @@ interface Endpoint {
   readonly filters: readonly unknown[];
   /** The names of those that get its requests. */
   readonly backends: readonly string[];
+  readonly ports: readonly unknown[];
 }
 
 const ANY_HOST = 'any host';
@@ -43,6 +44,7 @@ const ingressEndpoint = (host: string, match: string, backend: unknown): Endpoin
   match,
   filters: [],
   backends: [textAt(backend, 'service', 'name') || textAt(backend, 'resource', 'name')],
+  ports: [at(backend, 'service', 'port')],
 });
 
 const ingressEndpoints = (route: unknown): readonly Endpoint[] => [
@@ -74,6 +76,7 @@ const httpRouteEndpoints = (route: unknown): readonly Endpoint[] =>
         match: JSON.stringify(match),
         filters,
         backends,
+        ports: listAt(rule, 'backendRefs').map((each) => at(each, 'port')),
       })),
     );
   });
@@ -112,7 +115,7 @@ const ofRoute = (kind: string, versions: Versions): Exposure => {
   });
   // A removed path may have denied or redirected requests that a wider one now serves.
   const removed = present.filter((each) => !twinIn(restored, each));
-  const lost = <Part extends 'filters' | 'backends'>(part: Part, each: Endpoint) =>
+  const lost = <Part extends 'filters' | 'backends' | 'ports'>(part: Part, each: Endpoint) =>
     missingIn<Endpoint[Part][number]>((twinIn(restored, each) ?? each)[part], each[part]);
   const unfiltered = present.filter((each) => lost('filters', each).length > 0);
   // The present backend of a path may be a proxy that checks logins, or a maintenance page.
@@ -120,6 +123,10 @@ const ofRoute = (kind: string, versions: Versions): Exposure => {
   const reached = present
     .filter((each) => lost('backends', each).length > 0)
     .flatMap((each) => twinIn(restored, each)?.backends ?? []);
+  // So may the present port be that of a sidecar.
+  const moved = present.filter(
+    (each) => lost('backends', each).length === 0 && lost('ports', each).length > 0,
+  );
   const withoutTls = after ? missingIn(tlsHostsOf(after), tlsHostsOf(now)) : [];
   return {
     opens: [
@@ -131,6 +138,7 @@ const ofRoute = (kind: string, versions: Versions): Exposure => {
       removed.length > 0 && `lose a path (${hostsOf(removed)})`,
       differingIn(versions, 'spec').some((each) => /^(ingressClassName|parentRefs)$/.test(each)) &&
         'move to another gateway',
+      moved.length > 0 && `use the previous port of its backend again (${hostsOf(moved)})`,
       bypassed.length > 0 &&
         `send requests to Service ${nameList(reached) || '(none)'} again, and bypass ${nameList(bypassed)}`,
     ],

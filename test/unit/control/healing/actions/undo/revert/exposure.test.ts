@@ -49,7 +49,7 @@ const service = (spec: object) => ({ spec: { ports: [{ port: 80 }], ...spec } })
 const outside = { type: 'LoadBalancer' };
 
 it.each<[string, string, object, object | null, string | undefined]>([
-  ['a port', 'Ingress', ingress(), ingress({ port: 81 }), undefined],
+  ['a port', 'Ingress', ingress(), ingress({ port: 81 }), 'may'],
   ['removed TLS', 'Ingress', ingress(tls), ingress(), undefined],
   ['a deletion', 'Ingress', ingress(), null, 'opens'],
   ['a removed path', 'Ingress', ingress({ paths: ['/', `/${TOKEN}`] }), ingress(), 'opens'],
