@@ -184,16 +184,16 @@ const awaitsClues = (fault: Fault, { seen, awaitsCpu }: OpeningInput): boolean =
   return (isPending && readsLogs) || awaitsCpu(fault);
 };
 
-/** Returns whether an Incident lists a fault's first symptom as firing, although its cause no longer explains the fault. */
+/** Returns whether an Incident lists a symptom of a fault as firing, although its cause no longer explains the fault. */
 const handsOver = (cause: CauseLifetime, fault: Fault, follows: readonly Incident[]): boolean => {
   const { incident, endedMs, listed } = cause;
   const isNoLongerExplained =
     follows.includes(incident) ||
     (!isLeak(incident) && (outlasts(fault, endedMs) || isUnexplained(fault)));
-  const key = problemKey(fault.symptoms[0]);
+  const keys = fault.symptoms.map(problemKey);
   return (
     isNoLongerExplained &&
-    listed.some((each) => each.state === 'Firing' && problemKey(each) === key)
+    listed.some((each) => each.state === 'Firing' && keys.includes(problemKey(each)))
   );
 };
 

@@ -14,7 +14,11 @@ import { isUndo } from '../../../../base/domain/actions/action-traits.ts';
 import { isBatch } from '../../../../base/domain/cluster/workloads/batch.ts';
 import { isRootOf, isSure } from '../../../../base/domain/diagnosis/disturbance.ts';
 import { isShared, MIN_CAUSE_PROBABILITY } from '../../../../base/domain/diagnosis/fault.ts';
-import { beganAtMs, subjectKey } from '../../../../base/domain/evidence/evidence.ts';
+import {
+  beganAtMs,
+  isReportedByCallers,
+  subjectKey,
+} from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure, UNAVAILABLE } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
 import { actionIdOf, isOpen } from '../../../../kubernetes/objects/healing-action.ts';
@@ -339,6 +343,19 @@ const yieldsToConfirmedCause = (own: Tracked, pair: Pair): boolean => {
 const isListedAndFading = (pair: Pair): boolean =>
   isFading(pair.fault.symptoms) && !isFolded(pair) && listsAnySymptom(pair);
 
+/** Only callers report the fault, and the one that has the Incident has not recovered, whatever was done about it. */
+const isReportedWithIncident = (pair: Pair): boolean => {
+  const { fault, incident, problems } = pair;
+  return (
+    fault.disturbance === null &&
+    fault.symptoms.every((each) => isReportedByCallers(each) && listsSymptom(pair, each)) &&
+    !isFolded(pair) &&
+    problems.some(
+      ({ workloadUid, state }) => workloadUid === symptomUidOf(incident) && state !== 'Clear',
+    )
+  );
+};
+
 /**
  * In order of precedence: the first rule that holds for any Incident takes the fault. The rules that rest on a named
  * cause or an action come first. Those that rest on earlier victims and on timing follow, because they are weaker
@@ -361,5 +378,6 @@ export const RULES = {
   Unreachable: { among: 'LiveAnywhere', holds: callsUnreachableCause },
   Aftermath: { among: 'LiveAnywhere', holds: isAftermath },
   Linked: { among: 'Live', holds: isLinkedToCause, merges: yieldsToConfirmedCause },
+  Reported: { among: 'Open', holds: isReportedWithIncident },
   Fading: { among: 'Open', holds: isListedAndFading, merges: isFolded },
 } as const satisfies Record<string, GroupingRule>;
