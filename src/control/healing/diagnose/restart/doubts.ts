@@ -28,7 +28,7 @@ import { hasError, type RestartFacts, SETTLE_MS, serverStateOf } from './neighbo
 import { loggedErrorOf } from './new-process.ts';
 
 /** How long after the onset a trial with a doubt waits. */
-const DOUBT_MS = 300_000;
+const DOUBT_MS = 600_000;
 
 /** Below this probability, the first suspect is only where the fault shows most. */
 const MIN_LIKELY_PROBABILITY = 0.4;
