@@ -212,9 +212,9 @@ it('does not restart a client that cannot connect while another workload fails t
 });
 
 it.each<[string, Ranking, number, boolean]>([
-  ['a stopped database', outside(['Unreachable', 'StoppedListening']), 300, true],
+  ['a stopped database', outside(['Unreachable', 'StoppedListening']), 600, true],
   ['a database that does not respond', outside(['Unreachable']), 120, false],
-  ['one bug in all replicas', { suspect: { kind: 'Code' }, errors: ['ProgramBug'] }, 300, true],
+  ['one bug in all replicas', { suspect: { kind: 'Code' }, errors: ['ProgramBug'] }, 600, true],
 ])('waits, and then asks: %s', async (_, ranking, seconds, hasWarning) => {
   const world = await healthyWorld();
   failCart(world, ranking);
