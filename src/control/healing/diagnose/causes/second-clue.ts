@@ -11,6 +11,7 @@ import { type Evidence, isLogText } from '../../../../base/domain/evidence/evide
 import { isReportOfStore } from '../../detect/investigate/store-errors.ts';
 import type { Fault, Leads } from '../model.ts';
 import { isNearOnset } from './backends.ts';
+import { originOf } from './error-meanings.ts';
 import { ONLY_LOGS } from './leads.ts';
 import { withFirst } from './surroundings.ts';
 
@@ -49,8 +50,10 @@ const showsFaultOf = (clue: Clue, { uid }: WorkloadRef, leads: Leads): boolean =
   }
   if (clue.workload.uid !== uid) return false;
   if (clue.type === 'Cpu') return clue.isBusy || clue.stopped.some(({ isProbed }) => isProbed);
-  if (clue.type === 'Error') return leads.errors.includes(clue) && isBeyondClients(clue, leads);
-  return clue.type === 'Probe';
+  if (clue.type !== 'Error') return clue.type === 'Probe';
+  // Any client can also make a store log a lost connection.
+  const mayBeOfClient = clue.source === 'Log' && originOf(clue) === 'Call';
+  return leads.errors.includes(clue) && !mayBeOfClient && isBeyondClients(clue, leads);
 };
 
 const isBeyondClients = (error: ErrorClue, { clues, around }: Leads): boolean =>
