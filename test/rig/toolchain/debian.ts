@@ -42,6 +42,9 @@ export const missingPackages = async (names: readonly string[]): Promise<readonl
   return names.filter((name) => !installed.has(name));
 };
 
+/** Test files install side by side, so one waits for the lock of another. */
+const PATIENCE = ['-o', 'DPkg::Lock::Timeout=600', '-o', 'Acquire::Retries=5'];
+
 const canInstall = async (): Promise<boolean> =>
   process.getuid?.() === 0 && (await runCommand('apt-get', ['--version'])).code === 0;
 
@@ -107,7 +110,7 @@ export const ensureDebianPackages = async (
     const env = { ...process.env, DEBIAN_FRONTEND: 'noninteractive' };
     return withTicks(
       () => onProgress?.(`${what}: ${inMinutes((performance.now() - startedMs) / 1000)}`),
-      () => runCommand('apt-get', ['-q', '-y', ...args], { env, signal }),
+      () => runCommand('apt-get', ['-q', '-y', ...PATIENCE, ...args], { env, signal }),
       SILENCE_MS,
     );
   };
@@ -124,8 +127,9 @@ export const ensureDebianPackages = async (
     result = await install();
   }
   if (result.code !== 0) {
-    const reason = result.stderr.trim().split('\n').slice(-5).join('\n');
-    throw new ToolchainError(`${remedy} failed:\n${reason}`);
+    // The summary of a run repeats only the first line of an error.
+    const reason = result.stderr.trim().split('\n').slice(-5).join(' ');
+    throw new ToolchainError(`${remedy} failed: ${reason}`);
   }
   onProgress?.(`installed ${missing.length} Debian packages`);
 };

@@ -47,6 +47,13 @@ describe('ensureDebianPackages', () => {
     await expect(ensureDebianPackages(['socat'])).resolves.toBeUndefined();
   });
 
+  it("gives apt's reason in the first line of its error", async () => {
+    vi.spyOn(process, 'getuid').mockReturnValue(0);
+    const script = '[ "$1" = --version ] || { printf "W: old\\nE: no space\\n" >&2; exit 100; }';
+    await writeFile(join(folder, 'apt-get'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+    await expect(ensureDebianPackages(['socat'])).rejects.toThrow(/^.*socat.*E: no space$/);
+  });
+
   it('says what to run when it may not install', async () => {
     vi.spyOn(process, 'getuid').mockReturnValue(1000);
     await expect(ensureDebianPackages(['socat', 'nftables'])).rejects.toThrow(
