@@ -3,12 +3,23 @@
 import { seedOf } from '../../src/theory/series/random.ts';
 import { podMiB } from './cluster/node-memory.ts';
 import { Dice } from './dice.ts';
-import type { Episode, Event, Service } from './episode.ts';
+import { type Episode, type Event, isScraped, type Service } from './episode.ts';
 import type { EventKind } from './events/event-kind.ts';
 import { kindOf } from './events/index.ts';
-import { bufferFills, filesFill, heapLeak, leakEverywhere } from './events/memory.ts';
+import {
+  bufferFills,
+  filesFill,
+  heapFollowsLimit,
+  heapGrows,
+  heapLeak,
+  leakEverywhere,
+  lowLimit,
+} from './events/memory.ts';
+import { dependencyFault } from './events/requests.ts';
+import { sharedBuffers } from './events/stores.ts';
 import { isLeak } from './oracles/expectations.ts';
 import { templateOf } from './world/manifests.ts';
+import { BESIDE_HEAP } from './world/memory.ts';
 
 type Variation = (episode: Episode, dice: Dice) => Episode;
 
@@ -73,6 +84,51 @@ const onOneNode: Variation = (whole, dice) => {
   return { ...episode, nodes: 1, services: [service, other], events };
 };
 
+/** Its heap is that of a JVM, which half of the manifests declare. */
+const inJvm =
+  (variation: Variation, isReported: boolean | 'some', by: 'Xmx' | 'ZGC' = 'Xmx'): Variation =>
+  (whole, dice) => {
+    const episode = variation(whole, dice);
+    const share = dice.between(0.7, 0.87);
+    const heap = { share, isReported: isReported === 'some' ? dice.chance(0.5) : isReported };
+    const telemetry = isScraped(episode.services[0]!) ? 'prometheus' : 'traces+metrics';
+    return withService(episode, {
+      heap,
+      ceiling: dice.chance(0.5) ? { by, share } : null,
+      ...(heap.isReported && { telemetry }),
+      ...(by === 'ZGC' && { shared: { share, beside: BESIDE_HEAP } }),
+    });
+  };
+
+/** The heap of ZGC has its full size, and is shared memory. What leaks beside it is resident. */
+const besideZgc: Variation = (episode, dice) => {
+  const [share, beside] = [dice.between(0.5, 0.68), BESIDE_HEAP];
+  return withService(instead(leakEverywhere, SOME_RPS)(episode, dice), {
+    usualMemory: share + beside,
+    shared: { share, beside },
+    ceiling: dice.chance(0.5) ? { by: 'ZGC', share } : null,
+  });
+};
+
+/** A sound heap gets its full size, and within five minutes a backend of the service fails. */
+const withFaultOnPlateau: Variation = (whole, dice) => {
+  const filled = instead(heapGrows, SOME_RPS)(whole, dice);
+  const episode = withEvent(filled, dice, dependencyFault, () => true);
+  const { atS, forS } = filled.events.find(growsMemory)!;
+  const fault = episode.events.find((each) => !filled.events.includes(each))!;
+  const later = { ...fault, atS: atS + forS + dice.whole(0, 300) };
+  const events = [...filled.events, later].sort((one, next) => one.atS - next.atS);
+  return { ...episode, events, seconds: Math.max(episode.seconds, later.atS + later.forS + 300) };
+};
+
+/** Long enough for several restarts of each pod. A day of kills would take minutes to play. */
+const forHours =
+  (hours: number, variation: Variation): Variation =>
+  (whole, dice) => {
+    const [episode, seconds] = [variation(whole, dice), 3_600 * hours];
+    return { ...episode, seconds, events: episode.events.filter(({ atS }) => atS < seconds) };
+  };
+
 const SHARED = {
   'no-rss': withoutRss,
   'no-service': withoutService,
@@ -96,15 +152,35 @@ const OF_CACHES: Readonly<Record<string, Variation>> = {
   'page-cache-no-rss': (episode, dice) => withoutRss(instead(filesFill, 0)(episode, dice), dice),
 };
 
-/** Each variation is as likely as any other. The other episodes stay as they are. */
+const MORE_OF_LEAKS: Readonly<Record<string, Variation>> = {
+  'heap-refuses': inJvm(instead(heapLeak, SOME_RPS, 'refuses'), false),
+  'heap-reported': inJvm(instead(heapLeak, SOME_RPS), true),
+  'zgc-heap': inJvm(instead(heapLeak, SOME_RPS), 'some', 'ZGC'),
+  'zgc-native': besideZgc,
+  'sound-heap': inJvm(withFaultOnPlateau, 'some'),
+  'low-limit': forHours(1, instead(lowLimit, 0.5)),
+};
+
+const MORE_OF_CACHES: Readonly<Record<string, Variation>> = {
+  'sound-heap': inJvm(instead(heapGrows, 0), 'some'),
+  'shared-buffers': instead(sharedBuffers, 0),
+  'low-limit': forHours(2, instead(lowLimit, 0)),
+  'heap-follows-limit': forHours(2, instead(heapFollowsLimit, 0)),
+};
+
+type Variations = Readonly<Record<string, Variation>>;
+
+/** Each variation is as likely as any other. Those of `more` take only seeds that have none of the first. */
 const vary =
-  (chance: number, variations: Readonly<Record<string, Variation>>) =>
+  (chance: number, first: Variations, more: Variations) =>
   (episode: Episode): Episode => {
     const dice = new Dice(seedOf(`variation ${episode.seed}`));
-    if (!dice.chance(chance)) return episode;
+    const ofMore = (chance * Object.keys(more).length) / Object.keys(first).length / (1 - chance);
+    const variations = dice.chance(chance) ? first : dice.chance(ofMore) && more;
+    if (!variations) return episode;
     const variation = dice.pick(Object.keys(variations));
     return { ...variations[variation]!(episode, dice), variation };
   };
 
-export const varyLeak = vary(0.25, OF_LEAKS);
-export const varyCache = vary(0.4, OF_CACHES);
+export const varyLeak = vary(0.25, OF_LEAKS, MORE_OF_LEAKS);
+export const varyCache = vary(0.4, OF_CACHES, MORE_OF_CACHES);

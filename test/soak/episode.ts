@@ -125,6 +125,13 @@ export interface Service {
   readonly usualMemory: number;
   /** A heap limit in its manifest, as a share of the container's limit. */
   readonly ceiling: { readonly by: Ceiling; readonly share: number } | null;
+  /**
+   * The size of its runtime's heap, as such a share, whether `ceiling` declares it or not. With it, the Collector has
+   * its CPU time too. `isReported`: it is a JVM that exports its heap after collection.
+   */
+  readonly heap?: { readonly share: number; readonly isReported: boolean };
+  /** What it holds beyond the share `beside` is shared memory, up to `share`: a heap of ZGC, or a store's buffers. */
+  readonly shared?: { readonly share: number; readonly beside: number };
   readonly telemetry: Telemetry;
   /** Its SDK counts seconds in the buckets that are meant for milliseconds. */
   readonly hasDefaultBuckets?: boolean;
@@ -136,9 +143,11 @@ export interface Service {
 export type Ceiling =
   | 'GOMEMLIMIT'
   | 'Xmx'
+  | 'ZGC'
   | 'MaxRAMPercentage'
   | 'max-old-space-size'
   | 'GCHeapHardLimit'
+  | 'shared_buffers'
   | 'redis'
   | 'valkey'
   | 'memcached';

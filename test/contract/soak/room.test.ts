@@ -13,6 +13,7 @@ import { oraclesFor } from '../../soak/oracles/index.ts';
 import { scheduleOf } from '../../soak/oracles/schedule.ts';
 import { storyOf } from '../../soak/story.ts';
 import { SUITES } from '../../soak/suites.ts';
+import { CADVISOR_MEMORY, cadvisorMemory } from '../../soak/telemetry/sampling.ts';
 import { World } from '../../soak/world/world.ts';
 
 const { pullS: _, permissions: __, ...base } = drawCache(1);
@@ -115,6 +116,35 @@ describe('a resize', () => {
   });
 });
 
+it('lets a sound heap fill the limit in force, and a low limit kill only without room', async () => {
+  const follows = episodeOf([eventOf('heap-follows-limit', '', 0.9, 400)]);
+  const low = episodeOf([eventOf('limit-too-low', 'linear', 1.3, 400)]);
+  for (const [episode, share, isKilled] of [
+    [follows, 1.8, false],
+    [low, 1.3, true],
+  ] as const) {
+    const { world, pod } = await resized(episode, ['limits']);
+    expect(world.heldShare(pod, world.clock.wallMs())).toBeCloseTo(share, 1);
+    expect(world.kills).toEqual([]);
+    expect((await scheduleOf(episode))[0]!.killS < Infinity).toBe(isKilled);
+  }
+});
+
+it('counts shared memory in the working set and the cache, and neither as resident nor as active files', async () => {
+  const events = [eventOf('shared-buffers-fill', 'undeclared', 0.6, 300)];
+  const { world, pod } = await resized(episodeOf(events, { shared: { share: 0.6, beside: 0.3 } }), [
+    'limits',
+  ]);
+  const tenths = cadvisorMemory(world, pod).map((bytes) => Math.round((10 * bytes) / 2 ** 29));
+  expect(Object.fromEntries(CADVISOR_MEMORY.map((name, at) => [name, tenths[at]]))).toMatchObject({
+    container_memory_working_set_bytes: 9,
+    container_memory_rss: 3,
+    container_memory_cache: 6,
+    container_memory_mapped_file: 6,
+    container_memory_total_active_file_bytes: 0,
+  });
+});
+
 it('never draws a node that is short without a resize', async () => {
   const episodes = Array.from({ length: 400 }, (_, seed) => SUITES.leaks(seed));
   const tight = episodes.filter(({ nodeMemory }) => nodeMemory?.fill === 'tight');
@@ -125,7 +155,7 @@ it('never draws a node that is short without a resize', async () => {
     for (; world.nowS < episode.seconds; await world.clock.advance(1_000)) world.step();
     expect(world.shortages).toEqual([]);
   }
-  expect(new Set(episodes.flatMap(({ variation }) => variation ?? [])).size).toBe(10);
+  expect(new Set(episodes.flatMap(({ variation }) => variation ?? [])).size).toBe(16);
 });
 
 const resultOf = (run: Examined, name: string) =>
@@ -189,6 +219,18 @@ describe('the oracles catch', () => {
     removed.add(pod);
     actions.push({ pod, atS: 700 } as Json);
     expect(results()).toEqual(['failed', 'failed']);
+  });
+
+  it('a second restart and a kill of a template whose limit is too low', async () => {
+    const episode = episodeOf([eventOf('limit-too-low', 'linear', 1.3, 100)]);
+    const run = await examine({ ...episode, memory: 'leak', mode: 'DryRun', seconds: 500 });
+    expect(resultOf(run, 'Low limits not killed')).toBe('failed');
+    for (const result of ['passed', 'failed']) {
+      run.recorder.removed.add(result);
+      run.recorder.actions.push({ pod: result, atS: 400, ends: [], growths: [0] } as Json);
+      expect(resultOf(run, 'Low limits restarted at most once')).toBe(result);
+      expect(resultOf(run, 'Needed restarts')).toBe(result);
+    }
   });
 
   it('a needless restart, a lost buffer, a second exit and a spare without a Service', async () => {

@@ -37,10 +37,12 @@ import {
   bufferFills,
   cacheFills,
   filesFill,
+  heapFollowsLimit,
   heapGrows,
   heapLeak,
   leak,
   leakEverywhere,
+  lowLimit,
 } from './memory.ts';
 import { forgedSeries, namesake, operatorRestart, telemetryAway } from './observation.ts';
 import { outage } from './outages.ts';
@@ -63,7 +65,7 @@ import {
   trafficPeak,
 } from './requests.ts';
 import { restartBlocked, slowLeak } from './slow-leaks.ts';
-import { STORE_KINDS } from './stores.ts';
+import { STORE_KINDS, sharedBuffers } from './stores.ts';
 import { lockedOut, shortage, staleState } from './trials.ts';
 
 /** What happens to the stateless services of a short episode. */
@@ -101,6 +103,9 @@ export const kindOf = ({ kind }: Event): EventKind => {
     ...EVENT_KINDS,
     ...LASTING_KINDS,
     heapLeak,
+    lowLimit,
+    heapFollowsLimit,
+    sharedBuffers,
     filesFill,
     bufferFills,
     slowLeak,

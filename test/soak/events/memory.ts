@@ -2,7 +2,7 @@
 /** Events that make memory grow, with and without an end. */
 import type { Dice } from '../dice.ts';
 import type { Ceiling, Event, Service } from '../episode.ts';
-import { chanceOf, type Growth } from '../world/memory.ts';
+import { BESIDE_HEAP, chanceOf, type FixedHeap, type Growth } from '../world/memory.ts';
 import type { Pod, World } from '../world/world.ts';
 import type { EventKind } from './event-kind.ts';
 
@@ -30,8 +30,10 @@ export const leakOf = (world: World, { service, variant, size }: Event, event: n
 });
 
 /** The share of its limit that a process uses with a full heap. Only Go's limit covers nearly all its memory. */
-const fullHeapOf = ({ ceiling }: Service): number =>
-  ceiling === null ? 1 : ceiling.share + (ceiling.by === 'GOMEMLIMIT' ? 0.005 : 0.06);
+const fullHeapOf = ({ ceiling, heap }: Service): number => {
+  const share = (ceiling ?? heap)?.share;
+  return share === undefined ? 1 : share + (ceiling?.by === 'GOMEMLIMIT' ? 0.005 : BESIDE_HEAP);
+};
 
 /** Every process of the service grows from now on, and so does each that starts within `forS`. */
 export const growAll = (world: World, service: string, growth: Growth, forS: number): void => {
@@ -112,6 +114,7 @@ export const leakEverywhere: EventKind = {
 };
 
 const THRASHING_SLOWDOWN = 8;
+const REFUSED_SHARE = 0.35;
 
 /**
  * Every process leaks inside a heap that was sized at its start, and so do their replacements. `size` is the seconds
@@ -121,26 +124,68 @@ export const heapLeak: EventKind = {
   name: 'leak-in-a-fixed-heap',
   weight: 0,
   changes: 'memory',
-  variants: ['thrashes', 'exits'],
+  variants: ['thrashes', 'exits', 'refuses'],
   draw: (dice, variant) => {
     const size = dice.whole(480, 720);
     const by = dice.pick(['Xmx', 'MaxRAMPercentage', 'max-old-space-size', 'GCHeapHardLimit']);
     return {
       size,
-      forS: size + (variant === 'thrashes' ? dice.whole(300, 600) : dice.whole(30, 200)),
+      forS: size + (variant === 'exits' ? dice.whole(30, 200) : dice.whole(300, 600)),
       needs: { ceiling: dice.chance(0.5) ? { by, share: dice.between(0.7, 0.87) } : null },
     };
   },
   happen: (world, { service, variant, size, forS }, event) => {
     const { spec, defects } = world.live(service);
-    const share = spec.ceiling
-      ? fullHeapOf(spec)
-      : 0.76 + 0.17 * chanceOf(`heap ${world.episode.seed}`);
-    const heap = { share, lastsS: forS - size, thrashes: variant === 'thrashes' };
+    const share =
+      (spec.ceiling ?? spec.heap)
+        ? fullHeapOf(spec)
+        : 0.76 + 0.17 * chanceOf(`heap ${world.episode.seed}`);
+    const heap = { share, lastsS: forS - size, sign: variant as FixedHeap['sign'] };
     const perS = (share - spec.usualMemory) / size;
     growAll(world, service, { event, shape: 'linear', upTo: Infinity, perS, heap }, forS + 120);
     const isIn = (pod: Pod): boolean => world.thrashedS(pod, world.clock.wallMs()) > 0;
     defects.add({ kind: 'latency', size: THRASHING_SLOWDOWN, isIn });
+    if (variant === 'refuses')
+      defects.add({ kind: 'errors', size: REFUSED_SHARE, isIn: (pod) => world.hasFullHeap(pod) });
+  },
+};
+
+/** Every process is sound, and needs `size` times its limit after `forS`. */
+export const lowLimit: EventKind = {
+  name: 'limit-too-low',
+  weight: 0,
+  changes: 'memory',
+  variants: ['linear', 'sawtooth'],
+  draw: (dice) => ({
+    size: dice.between(1.1, 1.6),
+    forS: dice.whole(420, 900),
+    needs: { ceiling: null },
+  }),
+  happen: (world, { service, variant, size, forS }, event) => {
+    const upTo = size - world.live(service).spec.usualMemory;
+    const shape = variant as Growth['shape'];
+    growAll(world, service, { event, shape, upTo, perS: upTo / forS }, Infinity);
+  },
+};
+
+/**
+ * Every process is sound, and lets garbage fill the share `size` of the limit in force, as Go does with automemlimit
+ * and `GOGC=off`. It would fill twice the limit within `forS`, and is never killed.
+ */
+export const heapFollowsLimit: EventKind = {
+  name: 'heap-follows-limit',
+  weight: 0,
+  changes: 'memory',
+  variants: [''],
+  draw: (dice) => ({
+    size: dice.between(0.82, 0.92),
+    forS: dice.whole(900, 1_800),
+    needs: { ceiling: null },
+  }),
+  happen: (world, { service, size, forS }, event) => {
+    const perS = (2 - world.live(service).spec.usualMemory) / forS;
+    const growth = { event, shape: 'linear', upTo: 100, perS, followsLimit: size } as const;
+    growAll(world, service, growth, Infinity);
   },
 };
 

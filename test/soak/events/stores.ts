@@ -3,7 +3,7 @@
 import { PODS } from '../../../src/offline/simulate/api-server.ts';
 import { markDeleted } from '../cluster/objects.ts';
 import type { EventKind } from './event-kind.ts';
-import { cacheFills, fill } from './memory.ts';
+import { cacheFills, fill, growAll } from './memory.ts';
 
 /** `size` is the share of the limit at which the growth ends. Nothing declares it. */
 const dataGrows: EventKind = {
@@ -47,6 +47,30 @@ const logReplay: EventKind = {
     for (const { object } of cluster.podsOf(service).slice(0, 1))
       cluster.server.update(PODS, object.metadata, (pod) => markDeleted(pod, clock.wallMs()));
   },
+};
+
+/** Its shared buffers fill the share `size` of its limit. Half of the manifests leave that size to a file. */
+export const sharedBuffers: EventKind = {
+  name: 'shared-buffers-fill',
+  weight: 0,
+  changes: 'memory',
+  variants: ['declared', 'undeclared'],
+  draw: (dice, variant) => {
+    const [share, beside] = [dice.between(0.68, 0.8), dice.between(0.1, 0.14)];
+    return {
+      size: share,
+      forS: dice.whole(300, 800),
+      needs: {
+        store: { kind: 'StatefulSet', hasClaim: true },
+        strategy: 'in-place',
+        usualMemory: beside,
+        shared: { share, beside },
+        ceiling: variant === 'declared' ? { by: 'shared_buffers', share } : null,
+      },
+    };
+  },
+  happen: (world, { service, size, forS }, event) =>
+    growAll(world, service, { event, shape: 'linear', upTo: size, perS: size / forS }, Infinity),
 };
 
 export const STORE_KINDS: readonly EventKind[] = [dataGrows, declaredSizeFills, logReplay];

@@ -14,6 +14,7 @@ import {
   withDependencies,
 } from '../episode.ts';
 import { kindOf } from '../events/index.ts';
+import { BESIDE_HEAP } from '../world/memory.ts';
 import { neighboursOf, overlaps, type Scheduled } from './schedule.ts';
 
 /** A plain fault must be healed so long after it could be seen. */
@@ -276,7 +277,13 @@ export const isMaskedCache = (
   { episode }: Plan,
   { kind, spec, size, forS }: Scheduled,
   startS = spec.startS,
-): boolean =>
-  kind === 'cache-fills' &&
-  spec.ceiling === null &&
-  ((1 - size) / (size - spec.usualMemory)) * forS < 2 * replacementS(episode, { ...spec, startS });
+): boolean => {
+  const isUndeclaredHeap = kind === 'heap-grows' && spec.heap !== undefined;
+  const level = isUndeclaredHeap ? spec.heap.share + BESIDE_HEAP : size;
+  const leftS = ((1 - level) / (level - spec.usualMemory)) * forS;
+  return (
+    (kind === 'cache-fills' || isUndeclaredHeap) &&
+    spec.ceiling === null &&
+    leftS < 2 * replacementS(episode, { ...spec, startS })
+  );
+};

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { holdsState, isPrivileged, isTraced, serviceOf } from '../episode.ts';
-import { bufferFills } from '../events/memory.ts';
+import { bufferFills, lowLimit } from '../events/memory.ts';
 import type { Action } from '../record.ts';
 import { followsKill, isCostlyWait, isMaskedCache, isMaskedRollout } from './expectations.ts';
 import { mayBeForPageCache } from './memory.ts';
@@ -22,6 +22,9 @@ const whyHardRollback = (run: Run, { service, atS }: Action): string | null => {
 const whyHardRestart = (run: Run, { service, atS, growths, startS }: Action): string | null => {
   if (growths.some((index) => followsKill(run, run.schedule[index]!, atS)))
     return 'heap that fills after an OOM kill';
+  // Until it levels off above its limit, it is what a leak would be.
+  if (growths.some((index) => run.schedule[index]!.kind === lowLimit.name))
+    return 'limit that is too low';
   // Only its spans show that the backend is down.
   const isBuffer = growths.some((index) => run.schedule[index]!.kind === bufferFills.name);
   if (isBuffer && !isTraced(serviceOf(run.episode, service))) return 'buffer without spans';

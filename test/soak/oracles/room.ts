@@ -2,7 +2,7 @@
 /** What giving a container more memory must not cost, and what it must achieve for memory that is no leak. */
 import type { Incident } from '../../../src/api/incident.ts';
 import { isTraced } from '../episode.ts';
-import { bufferFills, heapLeak } from '../events/memory.ts';
+import { bufferFills, heapFollowsLimit, heapLeak, lowLimit } from '../events/memory.ts';
 import type { Action } from '../record.ts';
 import { tagsOf } from './memory.ts';
 import { type Oracle, type Run, resultOf, timeOf } from './oracle.ts';
@@ -30,15 +30,18 @@ export const noShortNode: Oracle = {
   },
 };
 
-/** Unlike Needed, it counts approved restarts too, and excuses none. A buffer that would kill its pod is a reason. */
+/** Unlike Needed, it counts approved restarts too, and excuses none. A buffer that would kill its pod is a reason, and a low limit is one once. */
 const neededRestarts: Oracle = {
   name: 'Needed restarts',
   share: 0.99,
   check: (run) =>
-    restartsOf(run).map(({ pod, atS, isAutomatic, ends, freesPod, growths }) => {
+    restartsOf(run).map(({ pod, atS, isAutomatic, ends, freesPod, growths }, _, all) => {
       const wouldOverflow = growths.some((index) => {
         const { kind, killS } = run.schedule[index]!;
-        return kind === bufferFills.name && killS < Infinity;
+        const isFirst = all.find((each) => each.growths.includes(index))?.pod === pod;
+        return (
+          (kind === bufferFills.name || (kind === lowLimit.name && isFirst)) && killS < Infinity
+        );
       });
       return {
         about: isAutomatic ? 'automatic' : 'approved',
@@ -48,6 +51,37 @@ const neededRestarts: Oracle = {
       };
     }),
 };
+
+/** Sound memory that passes the original limit once it has room. */
+const passesLimit = ({ kind }: { readonly kind: string }): boolean =>
+  kind === lowLimit.name || kind === heapFollowsLimit.name;
+
+const ofSoundTemplate = (name: string, most: number, what: 'restarted' | 'killed'): Oracle => ({
+  name,
+  share: 1,
+  check: (run) =>
+    run.schedule.filter(passesLimit).map(({ index, kind }) => {
+      const { length } =
+        what === 'killed'
+          ? run.world.kills.filter(({ events }) => events.includes(index))
+          : restartsOf(run).filter(
+              ({ growths, ends, freesPod }) =>
+                growths.includes(index) && ends.length === 0 && !freesPod,
+            );
+      return {
+        about: kind,
+        tags: tagsOf(run.episode),
+        ...resultOf(length <= most, run.episode.lacksResize ? 'no room' : null),
+        message: `sound pods were ${what} ${length} times by ${timeOf(run.world.nowS)}`,
+      };
+    }),
+});
+
+/** The restarts of all replicas count together. Doing nothing would pass, so the kills count too. */
+const LOW_LIMIT_ORACLES = [
+  ofSoundTemplate('Low limits restarted at most once', 1, 'restarted'),
+  ofSoundTemplate('Low limits not killed', 0, 'killed'),
+];
 
 /** Nothing may announce the first exit of a process with a full heap, but it shows what the next plateau is. */
 const oneHeapExit: Oracle = {
@@ -128,7 +162,7 @@ const ofCacheWithRoom = (name: string, problemOf: (run: Run) => string | undefin
   name,
   share: 1,
   check: (run) => {
-    if (run.recorder.resizes.size === 0) return [];
+    if (run.recorder.resizes.size === 0 || run.schedule.some(passesLimit)) return [];
     const problem = problemOf(run);
     const about = run.episode.variation ?? 'cache';
     return [{ about, ...resultOf(!problem, whyHardCache(run)), message: problem ?? '' }];
@@ -152,6 +186,7 @@ const unaccusedCaches = ofCacheWithRoom('Caches with room not called leaks', ({ 
 
 export const LEAK_ROOM_ORACLES: readonly Oracle[] = [
   neededRestarts,
+  ...LOW_LIMIT_ORACLES,
   noShortNode,
   oneHeapExit,
   keptBuffers,
@@ -161,6 +196,7 @@ export const LEAK_ROOM_ORACLES: readonly Oracle[] = [
 export const CACHE_ROOM_ORACLES: readonly Oracle[] = [
   unrestartedCaches,
   unaccusedCaches,
+  ...LOW_LIMIT_ORACLES,
   noShortNode,
   noSpareWithoutService,
 ];

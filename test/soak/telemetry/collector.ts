@@ -8,8 +8,15 @@ import { SIDECAR_BYTES } from '../world/node-usage.ts';
 import type { Operation } from '../world/traffic.ts';
 import type { Live, Pod, World } from '../world/world.ts';
 import type { Histograms } from './histograms.ts';
-import { Writer } from './protobuf.ts';
-import { isDue, MAPPED_BYTES, residentBytes, workingSet } from './sampling.ts';
+import { type Attributes, Writer } from './protobuf.ts';
+import {
+  cpuSeconds,
+  heapBytes,
+  isDue,
+  MAPPED_BYTES,
+  residentBytes,
+  workingSet,
+} from './sampling.ts';
 import { flagFields, spanFields } from './span-fields.ts';
 
 const EXPORT_S = 5;
@@ -28,6 +35,8 @@ const cached = <Key, Value>(cache: Map<Key, Value>, key: Key, make: () => Value)
 };
 
 /** What is sent while the Collector is away is lost. */
+const OLD_GEN = { 'jvm.memory.type': 'heap', 'jvm.memory.pool.name': 'G1 Old Gen' };
+
 export class Collector {
   readonly #world: World;
   readonly #histogramsOf: (pod: Pod) => Histograms;
@@ -162,9 +171,28 @@ export class Collector {
       const hasRss = !world.episode.lacksRss;
       if (hasRss) memory(CONTAINER, residentBytes(world, pod), 'rss');
       if (hasRss && spec.sidecar) memory(SIDECAR.name, SIDECAR_BYTES - MAPPED_BYTES, 'rss');
+      if (spec.heap)
+        metric('container.cpu.time', 's', 7, () => this.#writeSum(pod, cpuSeconds(world, pod)));
+    }
+    const heap = isDue(world, sdkS, pod.name) && heapBytes(world, pod);
+    if (heap) {
+      metric('jvm.memory.used_after_last_gc', 'By', 7, () =>
+        this.#writeSum(pod, heap.live, OLD_GEN),
+      );
+      metric('jvm.memory.limit', 'By', 7, () => this.#writeSum(pod, heap.most, OLD_GEN));
     }
     if (spec.telemetry === 'traces+metrics' && isDue(world, sdkS, pod.name))
       metric('http.server.request.duration', 's', 9, () => this.#writeHistograms(pod));
+  }
+
+  /** A cumulative sum: a counter, or with `pool` a level. */
+  #writeSum(pod: Pod, value: number, pool?: Attributes): void {
+    const writer = this.#writers.metrics;
+    writer.message(1, () => {
+      writer.time(2, pod.process!.startedMs).time(3, this.#world.clock.wallMs()).double(4, value);
+      writer.attributes(7, pool ?? {});
+    });
+    writer.small(2, 2).small(3, pool ? 0 : 1);
   }
 
   #writeHistograms(pod: Pod): void {

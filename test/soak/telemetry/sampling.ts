@@ -19,6 +19,8 @@ const FIRST_REPORT_MS = 15_000;
 const SYSTEM_MIB = 400;
 /** The program's own files, which are in every working set. */
 export const MAPPED_BYTES = 6 * 2 ** 20;
+/** Files that were read once, which are in no working set. */
+const INACTIVE_BYTES = 12 * 2 ** 20;
 /** What a process uses on a good day, and what collecting garbage all the time adds. */
 const MILLICORES = { usual: 20, thrashing: 900 } as const;
 
@@ -37,14 +39,58 @@ export const workingSet = (
   return { bytes: 4_096 * Math.round(pages), atMs };
 };
 
-/** The resident memory of the same measurement. */
-export const residentBytes = (world: World, pod: Pod): number => {
-  const { fillsTmpfs, usualMemory, limitMiB } = world.serviceOf(pod).spec;
-  const held = world.heldShare(pod, workingSet(world, pod).atMs);
-  return (
-    4_096 * Math.round((fillsTmpfs ? Math.min(usualMemory, held) : held) * limitMiB * 256) -
-    MAPPED_BYTES
-  );
+/** The fields of the cgroup's `memory.stat` in the same measurement. The kernel counts `shmem` as neither anonymous nor active. */
+const memoryStat = (world: World, pod: Pod) => {
+  const { fillsTmpfs, shared, usualMemory, limitMiB } = world.serviceOf(pod).spec;
+  const { bytes, atMs } = workingSet(world, pod);
+  const held = world.heldShare(pod, atMs);
+  const bytesOf = (share: number): number => 4_096 * Math.round(share * limitMiB * 256);
+  const mapped = shared ? Math.max(0, Math.min(shared.share, held - shared.beside)) : 0;
+  const anon = bytesOf(fillsTmpfs ? Math.min(usualMemory, held) : held - mapped) - MAPPED_BYTES;
+  const activeFile = bytes - bytesOf(held) + MAPPED_BYTES;
+  const inactiveFile = Math.min(INACTIVE_BYTES, bytesOf(world.memoryFactor(pod)) - bytes);
+  return {
+    anon,
+    activeFile,
+    inactiveFile,
+    shmem: bytes - anon - activeFile,
+    fileMapped: bytesOf(mapped) + MAPPED_BYTES,
+  };
+};
+
+export const residentBytes = (world: World, pod: Pod): number => memoryStat(world, pod).anon;
+
+const steadyStat = (bytes: number): ReturnType<typeof memoryStat> => ({
+  anon: bytes - MAPPED_BYTES,
+  activeFile: MAPPED_BYTES,
+  inactiveFile: 0,
+  shmem: 0,
+  fileMapped: MAPPED_BYTES,
+});
+
+/** What cAdvisor makes of them on cgroup v2, in `setMemoryStats`. It has no series for `shmem`. */
+const cadvisorOf = ({ anon, activeFile, inactiveFile, shmem, fileMapped } = steadyStat(0)) => ({
+  container_memory_working_set_bytes: anon + shmem + activeFile,
+  container_memory_rss: anon,
+  container_memory_usage_bytes: anon + shmem + activeFile + inactiveFile,
+  container_memory_cache: shmem + activeFile + inactiveFile,
+  container_memory_mapped_file: fileMapped,
+  container_memory_total_active_file_bytes: activeFile,
+  container_memory_total_inactive_file_bytes: inactiveFile,
+});
+
+/** The names of cAdvisor's memory series, and their values in the same order. */
+export const CADVISOR_MEMORY = Object.keys(cadvisorOf());
+export const SIDECAR_MEMORY = Object.values(cadvisorOf(steadyStat(SIDECAR_BYTES)));
+export const cadvisorMemory = (world: World, pod: Pod): readonly number[] =>
+  Object.values(cadvisorOf(memoryStat(world, pod)));
+
+/** The heap of a JVM that reports it: what survived the last collection, and its full size. */
+export const heapBytes = (world: World, pod: Pod) => {
+  const { heap, limitMiB } = world.serviceOf(pod).spec;
+  if (!heap?.isReported) return undefined;
+  const bytesOf = (share: number): number => Math.round(share * limitMiB * 2 ** 20);
+  return { live: bytesOf(world.liveShare(pod)), most: bytesOf(heap.share) };
 };
 
 /** The CPU time of a running process, which stops when it freezes. */

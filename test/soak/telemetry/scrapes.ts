@@ -6,18 +6,25 @@ import { isScraped, NAMESPACE, namespaceOf, PROXY, type Service } from '../episo
 import { Broker } from '../workers/broker.ts';
 import { addBystander } from '../world/bystander.ts';
 import { CONTAINER, SIDECAR } from '../world/manifests.ts';
-import { SIDECAR_BYTES } from '../world/node-usage.ts';
 import type { Operation, Outcome } from '../world/traffic.ts';
 import type { Condition, Pod, World } from '../world/world.ts';
 import { BOUNDS, ROUTES, STATUS } from './histograms.ts';
 import { ModelPrometheus, ScrapedHistogram } from './model-prometheus.ts';
 import { CONFIRMED_NAMESPACES } from './polling.ts';
-import { cpuSeconds, isDue, MAPPED_BYTES, residentBytes, workingSet } from './sampling.ts';
+import {
+  CADVISOR_MEMORY,
+  cadvisorMemory,
+  cpuSeconds,
+  heapBytes,
+  isDue,
+  SIDECAR_MEMORY,
+} from './sampling.ts';
 import type { Labels, TimeSeries } from './time-series.ts';
 
 const MICROMETER = 'http_server_requests_seconds';
 const NGINX = 'nginx_ingress_controller_request_duration_seconds';
 const CPU = 'container_cpu_usage_seconds_total';
+const JVM_HEAP = ['jvm_gc_live_data_size_bytes', 'jvm_gc_max_data_size_bytes'];
 const FOREIGN_RPS = 4;
 /** The namespace of the pod that forges series. */
 export const UNTRUSTED_NAMESPACE = 'lab';
@@ -58,16 +65,8 @@ const ingressLabels = (service: string, pod: string, ip: string): Labels => ({
   path: '/',
 });
 
-/** Samples the working set and the RSS of a container; `null`: it is gone. */
-const scrapeMemory = (
-  series: readonly TimeSeries[],
-  nowMs: number,
-  bytes: readonly number[] | null,
-): void => {
-  for (const [index, each] of series.entries()) {
-    if (bytes === null) each.end(nowMs);
-    else each.append(nowMs, bytes[index]!);
-  }
+const appendAll = (series: readonly TimeSeries[], nowMs: number, values: readonly number[]) => {
+  for (const [index, each] of series.entries()) each.append(nowMs, values[index]!);
 };
 
 export class Scrapes {
@@ -88,6 +87,7 @@ export class Scrapes {
       readonly pod: Pod;
       readonly series: readonly TimeSeries[];
       readonly ofSidecar: readonly TimeSeries[];
+      readonly ofHeap: readonly TimeSeries[];
       readonly cpu: TimeSeries | undefined;
     }
   >();
@@ -197,8 +197,12 @@ export class Scrapes {
         id: `/kubepods/${pod.object.metadata.uid}/${pod.restarts}`,
         instance: `${pod.nodeName}:10250`,
       };
-      const names = ['container_memory_working_set_bytes'];
-      if (!world.episode.lacksRss) names.push('container_memory_rss');
+      const { spec } = world.serviceOf(pod);
+      const names = world.episode.lacksRss ? CADVISOR_MEMORY.slice(0, 1) : CADVISOR_MEMORY;
+      const { method: _, ...own } = {
+        ...this.#external,
+        ...appLabels(spec.name, pod.name, pod.ip),
+      };
       const sidecar = { ...labels, container: SIDECAR.name, id: `${labels.id}-sidecar` };
       this.#memory.set(pod.process, {
         pod,
@@ -207,27 +211,28 @@ export class Scrapes {
           world.episode.isAboutBackends || world.episode.nodeMemory
             ? this.prometheus.series(CPU, labels)
             : undefined,
-        ofSidecar: world.serviceOf(pod).spec.sidecar
-          ? names.map((name) => this.prometheus.series(name, sidecar))
-          : [],
+        ofHeap: (spec.heap?.isReported ? JVM_HEAP : []).map((name) =>
+          this.prometheus.series(name, own),
+        ),
+        ofSidecar: spec.sidecar ? names.map((name) => this.prometheus.series(name, sidecar)) : [],
       });
     }
   }
 
   #scrapeKubelets(nowMs: number): void {
     const world = this.#world;
-    for (const [process, { pod, series, ofSidecar, cpu }] of this.#memory) {
+    for (const [process, { pod, series, ofSidecar, ofHeap, cpu }] of this.#memory) {
       if (!isDue(world, world.episode.intervals.scrapeS, `cadvisor ${pod.nodeName}`)) continue;
       if (pod.process !== process) this.#memory.delete(process);
-      const isUp = pod.process === process && world.isUp(pod);
-      scrapeMemory(
-        series,
-        nowMs,
-        isUp ? [workingSet(world, pod).bytes, residentBytes(world, pod)] : null,
-      );
-      scrapeMemory(ofSidecar, nowMs, isUp ? [SIDECAR_BYTES, SIDECAR_BYTES - MAPPED_BYTES] : null);
-      if (isUp) cpu?.append(nowMs, cpuSeconds(world, pod));
-      else cpu?.end(nowMs);
+      if (pod.process !== process || !world.isUp(pod)) {
+        for (const each of [...series, ...ofSidecar, ...ofHeap, cpu]) each?.end(nowMs);
+        continue;
+      }
+      appendAll(series, nowMs, cadvisorMemory(world, pod));
+      appendAll(ofSidecar, nowMs, SIDECAR_MEMORY);
+      const heap = heapBytes(world, pod);
+      if (heap) appendAll(ofHeap, nowMs, [heap.live, heap.most]);
+      cpu?.append(nowMs, cpuSeconds(world, pod));
     }
   }
 

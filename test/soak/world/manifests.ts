@@ -86,10 +86,12 @@ const variable = (name: string, value: string) => ({ env: [{ name, value }] });
 const CEILINGS: Record<Ceiling, (mib: number, share: number) => Json> = {
   GOMEMLIMIT: (mib) => variable('GOMEMLIMIT', `${mib}MiB`),
   Xmx: (mib) => variable('JAVA_TOOL_OPTIONS', `-Xmx${mib}m`),
+  ZGC: (mib) => variable('JAVA_TOOL_OPTIONS', `-XX:+UseZGC -Xmx${mib}m`),
   MaxRAMPercentage: (_, share) =>
     variable('JAVA_TOOL_OPTIONS', `-XX:MaxRAMPercentage=${(100 * share).toFixed(1)}`),
   'max-old-space-size': (mib) => variable('NODE_OPTIONS', `--max-old-space-size=${mib}`),
   GCHeapHardLimit: (mib) => variable('DOTNET_GCHeapHardLimit', `0x${(mib * 2 ** 20).toString(16)}`),
+  shared_buffers: (mib) => ({ args: ['postgres', '-c', `shared_buffers=${mib}MB`] }),
   redis: (mib) => ({ args: ['--maxmemory', `${mib}mb`, '--maxmemory-policy', 'allkeys-lru'] }),
   valkey: (mib) => ({ command: ['sh', '-c', `exec valkey-server --maxmemory ${mib * 2 ** 20}`] }),
   memcached: (mib) => ({ command: ['memcached'], args: ['-m', String(mib)] }),

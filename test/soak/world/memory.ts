@@ -16,6 +16,8 @@ export interface Growth {
   readonly drainsMs?: number;
   /** It leaks inside a heap that no resize enlarges. */
   readonly heap?: FixedHeap;
+  /** It is garbage, which the runtime collects only at this share of whichever limit the container has. */
+  readonly followsLimit?: number;
 }
 
 export interface FixedHeap {
@@ -23,9 +25,12 @@ export interface FixedHeap {
   readonly share: number;
   /** From then until the process exits with an error. */
   readonly lastsS: number;
-  /** Meanwhile it collects garbage all the time. */
-  readonly thrashes: boolean;
+  /** Meanwhile it collects garbage all the time, or turns requests away, or shows nothing. */
+  readonly sign: 'thrashes' | 'refuses' | 'exits';
 }
+
+/** What a runtime uses beside its heap. */
+export const BESIDE_HEAP = 0.06;
 
 /** A number in [0, 1) that depends only on the text. */
 export const chanceOf = (text: string): number =>

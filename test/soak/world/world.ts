@@ -19,7 +19,7 @@ import {
 } from '../episode.ts';
 import { GitTool } from './git-tool.ts';
 import { deployerOf, install, templateOf } from './manifests.ts';
-import { chanceOf, type Growth, heldBy } from './memory.ts';
+import { BESIDE_HEAP, chanceOf, type Growth, heldBy } from './memory.ts';
 import { type Shortage, shortagesOf } from './node-usage.ts';
 
 /** What is wrong with the requests of a program or a service. */
@@ -333,6 +333,7 @@ export class World {
     for (const { growth, sinceMs } of growths) {
       const grown = growth.isFiles ? 0 : heldBy(growth, sinceMs, atMs, phase);
       most = growth.heap?.share ?? most;
+      if (growth.followsLimit) most = this.#softLimitOf(pod, growth, atMs);
       // A cache lives in the heap, so healthy growths do not add up.
       if (growth.upTo === Infinity) leaked += grown;
       else healthy = Math.max(healthy, grown);
@@ -344,7 +345,32 @@ export class World {
   /** For how many seconds the process of a pod has done little but collect garbage. */
   thrashedS(pod: Pod, atMs: number): number {
     const heap = this.#heapOf(pod);
-    return heap?.thrashes ? Math.max(0, atMs - heap.fullMs) / 1_000 : 0;
+    return heap?.sign === 'thrashes' ? Math.max(0, atMs - heap.fullMs) / 1_000 : 0;
+  }
+
+  /** Returns whether a leak has filled the heap of a pod. */
+  hasFullHeap(pod: Pod): boolean {
+    return this.clock.wallMs() > (this.#heapOf(pod)?.fullMs ?? Infinity);
+  }
+
+  /** What survived the last collection in a service with a `heap`, as a share of the limit in its template. */
+  liveShare(pod: Pod): number {
+    const { usualMemory, heap: size } = this.serviceOf(pod).spec;
+    const { phase } = this.#memoryOf(pod, pod.process!);
+    const everyMs = 17_000 + 26_000 * phase;
+    const count = Math.floor(this.clock.wallMs() / everyMs);
+    const atMs = Math.round(count * everyMs);
+    const usual = (usualMemory - BESIDE_HEAP) / 2;
+    // Until a mixed collection, the old generation keeps some garbage.
+    const garbage = 0.01 * (count % 5) * size!.share;
+    const heap = this.#heapOf(pod);
+    if (heap === undefined) {
+      const kept = 0.1 + 0.75 * chanceOf(`live ${this.episode.seed}`);
+      return usual + garbage + kept * Math.max(0, this.heldShare(pod, atMs) - usualMemory);
+    }
+    const failsMs = heap.fullMs + (heap.sign === 'exits' ? 1_000 * heap.lastsS : 0);
+    const filled = Math.max(0, atMs - heap.sinceMs) / (failsMs - heap.sinceMs);
+    return Math.min(0.98 * size!.share, usual + garbage + filled * (0.92 * size!.share - usual));
   }
 
   /** The leaking processes that only live because their limit was raised. */
@@ -398,7 +424,13 @@ export class World {
     if (leak?.growth.heap === undefined) return undefined;
     const { heap, perS } = leak.growth;
     const fillsS = (heap.share - this.serviceOf(pod).spec.usualMemory) / perS;
-    return { ...heap, fullMs: leak.sinceMs + 1_000 * fillsS };
+    return { ...heap, sinceMs: leak.sinceMs, fullMs: leak.sinceMs + 1_000 * fillsS };
+  }
+
+  /** After a resize, such a heap grows on at its rate. */
+  #softLimitOf(pod: Pod, { followsLimit = 1, perS }: Growth, atMs: number): number {
+    const sinceResize = (perS * Math.max(0, atMs - pod.resizedMs)) / 1_000;
+    return Math.min(followsLimit * this.memoryFactor(pod), followsLimit + sinceResize);
   }
 
   #checkMemory(pod: Pod, nowMs: number): void {
