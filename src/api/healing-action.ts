@@ -348,7 +348,7 @@ export const healingActionStatusSchema = transitionRuled(
     reason: z
       .enum(REASONS)
       .optional()
-      .describe('Machine-readable reason why the action ended or is being undone.'),
+      .describe('Machine-readable reason why the action ended, is deferred or is being undone.'),
     message: z.string().max(2048).optional().describe('Human-readable explanation.'),
     /** The leader that may write this record now: the newest epoch wins. */
     fence: z

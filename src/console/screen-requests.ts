@@ -2,6 +2,7 @@
 /** The approval requests of a screen: those that are pending, and what became of the one that a link names. */
 
 import type { HealingAction } from '../api/healing-action.ts';
+import { appliedAt } from '../kubernetes/objects/healing-action.ts';
 import type { RequestId, RequestParams, Requests } from './model/approvals.ts';
 import type { FixView } from './model/incident.ts';
 import { runnable } from './reader.ts';
@@ -134,9 +135,8 @@ export const fixOf = async (
     (each) =>
       each.status?.actedAt || ['Simulated', 'AwaitingApproval'].includes(each.status?.phase ?? ''),
   );
-  const { phase, actedAt } = action?.status ?? {};
-  const isApplied = actedAt !== undefined && phase !== 'Undone';
-  const isProposed = phase === 'Simulated' && status?.state !== 'Resolved';
+  const isApplied = action !== undefined && appliedAt(action) !== undefined;
+  const isProposed = action?.status?.phase === 'Simulated' && status?.state !== 'Resolved';
   if (action === undefined || settings.hidesValues || !(isApplied || isProposed)) return undefined;
   const hasValues = action.spec.revert !== undefined || settings.isWatchOnly;
   const difference = hasValues ? await reader.difference?.(action.metadata) : undefined;

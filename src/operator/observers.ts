@@ -108,7 +108,7 @@ const eventOf = (
     AwaitingApproval: `${action} waits: ${record.status?.message ?? ''}`,
     Admitted: `${action}: the guards passed again`,
     Executing: `${action}: sending ${dueIntent(record)?.intent.verb ?? 'a request'}`,
-    Settling: [`${action}: done, waiting until it settles`, waiverText(record)]
+    Settling: [`${action}: sent, waiting until it settles`, waiverText(record)]
       .filter(Boolean)
       .join('. '),
     Verifying: `${action}: settled, verifying the effect`,

@@ -46,6 +46,7 @@ const OUTSIDE_TEXT: Allowance = {
   'diagnose/changes/dependents.ts': 1,
   'diagnose/limits/probe.ts': 3,
   'diagnose/release/not-ready.ts': 2,
+  'guards/rehearsal-accepted.ts': 2,
   'kubernetes/client/transport/connection-failure.ts': 1,
   'kubernetes/objects/foreign-text.ts': 1,
   'kubernetes/objects/image-pull.ts': 1,

@@ -72,6 +72,8 @@ const ended = (record: KubeObject, what: string): Description => {
         series: textAt(record, 'status', 'reason'),
       };
     default:
+      if (textAt(record, 'status', 'reason') === 'Deferred')
+        return { did: `${what} is waiting: ${message}`, mark: 'bad' };
       return { did: `${what} is in progress${successor}`, mark: 'plain' };
   }
 };

@@ -10,7 +10,7 @@ import { GROUP, VERSION } from '../../api/scalars.ts';
 import type { Task } from '../../base/domain/runtime/tasks.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
 import type { ControllerPorts } from '../../kubernetes/cache/ports.ts';
-import { isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts';
+import { deferralOf, isOpen, isSuspending } from '../../kubernetes/objects/healing-action.ts';
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
 import { readList, readObject } from '../gather/reads.ts';
 import type { IncidentPorts } from './ports.ts';
@@ -63,7 +63,7 @@ export const unwatchedTasks = (ports: ControllerPorts & IncidentPorts): readonly
   const acting = new Set(
     state
       .actions()
-      .filter((each) => isOpen(each) || isSuspending(each))
+      .filter((each) => (isOpen(each) && !deferralOf(each)) || isSuspending(each))
       .map(({ metadata, spec }) => `${metadata.namespace}/${spec.incidentRef.name}`),
   );
   const whatIsGone = (incident: Incident): string | null => {

@@ -8,7 +8,7 @@ import type { ReplicaHold } from '../../api/replica-hold.ts';
 import type { ObjectMeta } from '../../api/scalars.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { ClusterState } from '../../kubernetes/cache/cluster-state.ts';
-import { isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
+import { deferralOf, isOpen, phaseOf } from '../../kubernetes/objects/healing-action.ts';
 import { actionText, appliedText } from '../incidents/text/action.ts';
 import { factsOf } from '../incidents/text/facts.ts';
 import { leaderWord, memberChangeText } from '../incidents/text/replication.ts';
@@ -49,7 +49,8 @@ const resultOfAction = (action: HealingAction): Result => {
   if (isOpen(action))
     return {
       result: 'Pending',
-      outcome: `it is ${phase === 'Undoing' ? 'being undone' : 'in progress'}`,
+      outcome:
+        deferralOf(action) ?? `it is ${phase === 'Undoing' ? 'being undone' : 'in progress'}`,
     };
   const how = actedAt === undefined ? 'it was not carried out' : `it ended as ${phase}`;
   return { result: 'Failed', outcome: `${how}: ${message || reason}` };

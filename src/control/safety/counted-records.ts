@@ -81,8 +81,8 @@ export const isPending = ({ open, phase, actedAtMs }: ActionSummary): boolean =>
   open && !(actedAtMs !== null && ACTED.has(phase));
 
 /** Returns whether a record disturbs its workload or is about to: until the replacement is Ready. */
-export const isDisturbing = ({ open, phase }: ActionSummary): boolean =>
-  open && phase !== 'Verifying';
+export const isDisturbing = ({ open, phase, reason }: ActionSummary): boolean =>
+  open && phase !== 'Verifying' && reason !== 'Deferred';
 
 /**
  * The moment at which a record counts for budgets and cooldowns: when it acted, and now as long as it

@@ -108,6 +108,20 @@ export const otherPartsOf = (record: HealingAction): readonly HealingAction[] =>
 /** Returns whether a record only gains time for another; see {@link isStopgap}. */
 export const isStopgapRecord = (record: HealingAction): boolean => isStopgap(actionIdOf(record));
 
+/** Says why the kubelet has put off a resize. Such a HealingAction is open for long, and holds nothing up. */
+export const deferralOf = ({ status }: HealingAction): string | undefined =>
+  status?.reason === 'Deferred' ? status.message : undefined;
+
+/** Returns when a change took effect, unless it was undone. A resize does when the pod's status shows it. */
+export const appliedAt = (record: HealingAction): string | undefined => {
+  const { actedAt, verification, trial } = record.status ?? {};
+  const phase = phaseOf(record);
+  if (record.spec.mode === 'DryRun' || ['Undoing', 'Undone'].includes(phase)) return undefined;
+  if (isStopgapRecord(record))
+    return verification?.startedAt ?? (phase === 'Succeeded' ? actedAt : undefined);
+  return record.spec.intents[0]?.verb === 'resize' && trial && !trial.pod ? undefined : actedAt;
+};
+
 const timeOrNull = (text: string | undefined): number | null => {
   const ms = text === undefined ? Number.NaN : Date.parse(text);
   return Number.isNaN(ms) ? null : ms;

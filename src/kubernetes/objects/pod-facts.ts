@@ -67,8 +67,8 @@ export interface ObservedPod {
     readonly probesPerSecond: number;
     readonly hasOnlyLiveness?: true;
   };
-  /** Why the kubelet has not carried out a resize: `Deferred`, `Infeasible` or `Error`; missing: it says nothing. */
-  readonly resizeObstacle?: { readonly reason: string; readonly message: string };
+  /** Why the kubelet has not carried out a resize: `Infeasible`, which is final, or `Deferred` or `Error`, which it retries. */
+  readonly resizeObstacle?: { readonly isFinal: boolean; readonly text: string };
   /** The limits of its spec that the kubelet has not applied yet, by `CONTAINER/RESOURCE`. */
   readonly pendingLimits?: Readonly<Record<string, number>>;
   /** How long the last run of each container took, if it ended in an OOM kill. */
@@ -337,7 +337,9 @@ export const isResizeObstacle = (each: unknown): boolean =>
 const resizeObstacleOf = (raw: unknown): Pick<ObservedPod, 'resizeObstacle'> => {
   const found = listAt(raw, 'status', 'conditions').find(isResizeObstacle);
   if (found === undefined) return {};
-  return { resizeObstacle: { reason: textAt(found, 'reason'), message: messageOf(found) } };
+  const reason = textAt(found, 'reason');
+  const text = `${reason}: ${messageOf(found).slice(0, MAX_STATUS_MESSAGE)}`;
+  return { resizeObstacle: { isFinal: reason === 'Infeasible', text } };
 };
 
 const ownAddresses = (raw: unknown): readonly string[] => {

@@ -23,9 +23,8 @@ const mayBeSent = (record: HealingAction): boolean =>
   record.spec.mode !== 'DryRun' &&
   (record.status?.actedAt !== undefined || phaseOf(record) === 'Executing');
 
-/** Reads the resize of a HealingAction, which may not have been applied; `undefined` if it has sent none. */
-export const resizeIn = (record: HealingAction): Resize | undefined => {
-  if (!isStopgapRecord(record) || !mayBeSent(record)) return undefined;
+/** Reads what a HealingAction of the step `resize` asks for; `undefined` if that cannot be read. */
+export const plannedResize = (record: HealingAction): Resize | undefined => {
   const change = parseJson(record.spec.intents[0]?.body);
   const [from, to] = [textAt(change, 'from'), textAt(change, 'to')];
   const [fromBytes, toBytes] = [parseQuantity(from), parseQuantity(to)];
@@ -33,3 +32,7 @@ export const resizeIn = (record: HealingAction): Resize | undefined => {
   const raisesRequest = listAt(change, 'of').includes('requests');
   return { from, to, fromBytes, toBytes, raisesRequest, pointer: textAt(change, 'pointer') };
 };
+
+/** Reads the resize of a HealingAction, which may not have been applied; `undefined` if it has sent none. */
+export const resizeIn = (record: HealingAction): Resize | undefined =>
+  isStopgapRecord(record) && mayBeSent(record) ? plannedResize(record) : undefined;

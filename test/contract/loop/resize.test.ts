@@ -2,6 +2,7 @@
 // The whole loop with `resize` beside `restart`, on a virtual clock. A pod that leaks is killed at its limit of
 // 256Mi after 163 s, and at 384Mi after 270 s.
 import { afterEach, describe, expect, it } from 'vitest';
+import { traitsOf } from '../../../src/base/domain/actions/action-traits.ts';
 import { type ModelObject, PODS } from '../../../src/offline/simulate/api-server.ts';
 import { ofLength } from '../../length.ts';
 import { isWrite } from '../../model/fault-port.ts';
@@ -10,6 +11,7 @@ import { LoopWorld, type LoopWorldOptions } from '../../model/loop-world.ts';
 import { installAdmission, say } from '../../model/people.ts';
 import { POLICIES } from '../../model/shop.ts';
 
+const { words } = traitsOf('resize');
 const SECOND = 1_000;
 const MINUTE = 60 * SECOND;
 const ACTIONS = { group: 'homeostat.dev', resource: 'healingactions' } as const;
@@ -23,21 +25,19 @@ let world: LoopWorld;
 let target: ModelObject;
 afterEach(() => world.stop());
 
+/** Why the kubelet does not resize. It is empty if the kubelet is silent, and `undefined` if it does resize. */
+let obstacle: string | undefined;
+
 /** A kubelet that reports limits, and a second later grants a new one or says why not. */
-const runKubelet = ({ server, clock }: LoopWorld, reason?: string): void => {
+const runKubelet = ({ server, clock }: LoopWorld): void => {
   const sync = async ({ metadata }: ModelObject): Promise<void> => {
     await clock.sleep(SECOND);
     server.update(PODS, metadata, ({ spec, status }) => {
-      if (reason === undefined || metadata.generation === 1) {
+      const type = obstacle === 'Error' ? 'PodResizeInProgress' : 'PodResizePending';
+      status.conditions.length = 1;
+      if (obstacle === undefined || !status.containerStatuses[0].resources)
         status.containerStatuses[0].resources = spec.containers[0].resources;
-      } else {
-        status.conditions[1] = {
-          type: 'PodResizePending',
-          status: 'True',
-          reason,
-          message: 'no room',
-        };
-      }
+      else status.conditions[1] = { type, status: 'True', reason: obstacle, message: 'no room' };
     });
   };
   for (const pod of server.peek(PODS)) void sync(pod);
@@ -56,7 +56,8 @@ const open = async (
     ...options,
     policy: { actions: [RESIZE, RESTART], ...policy },
   });
-  runKubelet(world, options.kubeletSays);
+  obstacle = options.kubeletSays;
+  runKubelet(world);
   world.addNode();
   installAdmission(world.server);
   await world.clock.advance(5 * SECOND);
@@ -75,6 +76,14 @@ const incident = () => world.all('incidents')[0]?.status;
 const container = () => world.server.find(PODS, target.metadata)?.status.containerStatuses[0];
 const editPod = (change: (pod: ModelObject) => void) =>
   world.server.update(PODS, target.metadata, change);
+const kubeletNowSays = async (reason: string | undefined): Promise<void> => {
+  obstacle = reason;
+  editPod(({ metadata }) => {
+    metadata.annotations = { synced: String(world.clock.wallMs()) };
+  });
+  await world.clock.advance(20 * SECOND);
+};
+const isToldAsRaised = (): boolean => incident().summary.response.includes(words.did);
 const allowRestart = () =>
   world.server.update(POLICIES, { namespace: 'shop', name: 'web-leaks' }, (policy) => {
     policy.spec.windows = undefined;
@@ -190,23 +199,63 @@ describe('a resize', () => {
   });
 
   it.each([
-    ['Infeasible', 'Refused', '10s'],
-    ['Deferred', 'SettleTimeout', '10s'],
-    ['Deferred', 'OOMKilled', '2m'],
+    ['Infeasible', 'Refused'],
+    ['', 'SettleTimeout'],
+    ['Deferred', 'OOMKilled'],
   ])(
-    'that the kubelet calls %s fails as %s, and opens no breaker for the restart',
-    async (kubeletSays, reason, settle) => {
-      const actions = [{ ...RESIZE, settle }, RESTART];
-      await open({ ...HELD, actions, safety: { breaker: { failures: 1 } } }, { kubeletSays });
+    'that the kubelet calls %j fails as %s, and opens no breaker for the restart',
+    async (kubeletSays, reason) => {
+      await open({ ...HELD, safety: { breaker: { failures: 1 } } }, { kubeletSays });
       await until('resize', 'Failed');
-      const message = expect.stringContaining(`384Mi (${kubeletSays}: no room)`);
+      const message = expect.stringContaining(kubeletSays && `384Mi (${kubeletSays}: no room)`);
       expect(records('resize')[0]?.status).toMatchObject({ reason, message });
+      await world.clock.advance(3 * SECOND);
+      expect(isToldAsRaised()).toBe(false);
       if (reason === 'OOMKilled') world.leak(target);
       allowRestart();
       await until('restart', 'Succeeded');
       expect(phases('resize')).toEqual(['Failed']);
+      expect(isToldAsRaised()).toBe(false);
     },
   );
+
+  it.each(['Deferred', 'Error'])(
+    'that the kubelet calls %s is told so, and as raised once it is granted',
+    async (kubeletSays) => {
+      await open(HELD, { kubeletSays, isKilledAtLimit: false });
+      await until('resize', 'Settling');
+      await world.clock.advance(MINUTE);
+      expect(records('resize')[0]?.status).toMatchObject({ phase: 'Settling', reason: 'Deferred' });
+      expect(incident().state).toBe('Open');
+      expect(incident().summary.response).toContain(`${kubeletSays}: no room`);
+      expect(isToldAsRaised()).toBe(false);
+      // The condition goes before the limit comes.
+      await kubeletNowSays('');
+      await kubeletNowSays(undefined);
+      expect(phases('resize')).toEqual(['Succeeded']);
+      expect(incident().summary.response).not.toContain('no room');
+      expect(isToldAsRaised()).toBe(true);
+    },
+  );
+
+  it('that is deferred holds up neither the resizes of other pods nor the restart', async () => {
+    await open({ safety: { maxConcurrent: 1 } }, { kubeletSays: 'Deferred', replicas: 2 });
+    for (const pod of world.web.pods()) world.leak(pod);
+    await until('restart', 'Succeeded');
+    expect(records('resize')).toHaveLength(2);
+    expect(phases('resize')).toContain('Failed');
+  });
+
+  it('that is deferred ends when somebody takes the request back', async () => {
+    await open(HELD, { kubeletSays: 'Deferred', isKilledAtLimit: false });
+    await until('resize', 'Settling');
+    await world.clock.advance(5 * SECOND);
+    editPod(({ spec }) => {
+      spec.containers[0].resources.limits.memory = '256Mi';
+    });
+    await until('resize', 'Failed');
+    expect(records('resize')[0]?.status.reason).toBe('TargetChanged');
+  });
 
   it.each([
     ['once where the restart is refused', HELD, ['Simulated']],

@@ -18,7 +18,10 @@ export const settled: Oracle = {
       ...server.peek(ours('incidents')).filter(({ status }) => status?.state !== 'Resolved'),
       ...server
         .peek(ours('healingactions'))
-        .filter(({ status }) => OPEN_PHASES.includes(status?.phase)),
+        // The kubelet may grant a deferred resize for as long as its pod runs.
+        .filter(
+          ({ status }) => OPEN_PHASES.includes(status?.phase) && status.reason !== 'Deferred',
+        ),
       ...server.peek(PODS).filter(({ metadata }) => metadata.annotations?.[RELEASED] !== undefined),
     ].map(({ kind, metadata }) => `${kind} ${metadata.name}`);
     const message = `still open or detached at the end: ${left.join(', ')}`;

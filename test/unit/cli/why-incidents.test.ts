@@ -24,6 +24,15 @@ it('tells a resize, and still why the pod is not replaced', () => {
   ]);
 });
 
+it('says why the kubelet has put off a resize', () => {
+  const status = { phase: 'Settling', reason: 'Deferred', message: 'the node is full' };
+  const action = { metadata: { name: 'leaks-1' }, spec: { action: { resize: {} } }, status };
+  const facts = { actions: [action], incidents: [] };
+  expect(ownActivities(facts as unknown as Parameters<typeof ownActivities>[0])).toMatchObject([
+    { did: expect.stringContaining(status.message), mark: 'bad' },
+  ]);
+});
+
 const previousRefusal = { reason: 'Paused', message: 'frozen' };
 
 it.each([

@@ -199,7 +199,7 @@ describe('the state of a workload', () => {
       ['predicted before the resize', 40, resize(30), undefined],
       ['predicted with the old limit just after it', 28, resize(30), undefined],
       ['the trigger has seen the new limit', 128, resize(130), 700],
-      ['the resize has failed', 40, resize(30, 'Failed'), 700],
+      ['the resize has failed', 40, resize(30, 'Failed'), 560],
     ])('drops the forecast for the old limit: %s', (_, ageS, action, shown) => {
       expect(stateOf({ ...leak(ageS), actions: [action] }, live(700)).worsens?.inSeconds).toBe(
         shown,

@@ -1718,6 +1718,7 @@ spec:
                     - OOMKilled
                     - PDBBlocked
                     - RBACDenied
+                    - Deferred
                     - Refused
                     - ReplacementLost
                     - ReplacementNotReady
@@ -1755,7 +1756,7 @@ spec:
                     - InvariantUnknown
                     - DryRunRefused
                     - FactMissing
-                  description: Machine-readable reason why the action ended or is being undone.
+                  description: Machine-readable reason why the action ended, is deferred or is being undone.
                 message:
                   type: string
                   maxLength: 2048
@@ -2119,6 +2120,7 @@ spec:
                             - OOMKilled
                             - PDBBlocked
                             - RBACDenied
+                            - Deferred
                             - Refused
                             - ReplacementLost
                             - ReplacementNotReady

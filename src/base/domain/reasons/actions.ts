@@ -62,7 +62,9 @@ export const RESULT_REASONS = {
   PDBBlocked:
     'A PodDisruptionBudget did not allow the eviction within `timeout`, or two of them select the pod.',
   RBACDenied: 'The operator lacks the permission for the request.',
-  Refused: 'The API server, or etcd, refused the request for another reason.',
+  Deferred:
+    'The kubelet has put off a resize, or has failed to apply it and tries again. The action waits for it as long as the container runs.',
+  Refused: 'The API server, the kubelet or etcd refused the request for another reason.',
   ReplacementLost: 'The new pod was deleted before it could be verified.',
   ReplacementNotReady: 'The new pod did not stay Ready.',
   SettleTimeout:

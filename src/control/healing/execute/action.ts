@@ -288,6 +288,8 @@ export type SettleResult =
       readonly kind: 'waiting';
       readonly what: string;
       readonly keepWaiting?: boolean;
+      /** Is written to the status, with `what` as the message. */
+      readonly reason?: 'Deferred';
       /**
        * Pods that are still starting do not extend the wait beyond `limits.settle`, because a faster remedy remains.
        */

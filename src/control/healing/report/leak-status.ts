@@ -14,6 +14,7 @@ import { isNearLimit, NEAR_LIMIT, needsRoom } from '../../../base/domain/evidenc
 import { withoutNumbers } from '../../../kubernetes/client/write-status.ts';
 import {
   actionIdOf,
+  deferralOf,
   isAwaitingApproval,
   isLeakRule,
   isOpen,
@@ -89,7 +90,8 @@ const inProgress = (
   isRelevant = isLiveFix,
 ): LeakHeadline | null => {
   const open = actions.filter(
-    (action) => isRelevant(action) && isOpen(action) && !isAboutToAsk(action),
+    (action) =>
+      isRelevant(action) && isOpen(action) && !isAboutToAsk(action) && !deferralOf(action),
   );
   const acting = open.find((action) => !isAwaitingApproval(action));
   if (acting !== undefined) {
@@ -190,7 +192,7 @@ const withStopgap = (
   );
   // A stored message already ends with the stopgap's result, and an approval request is shown unchanged.
   if (stopgap === undefined || isStored || headline.reason === 'AwaitingApproval') return headline;
-  const name = `${actionIdOf(stopgap)} ${phaseOf(stopgap)}`;
+  const name = `${actionIdOf(stopgap)} ${deferralOf(stopgap) ? 'Deferred' : phaseOf(stopgap)}`;
   const text = [name, stopgap.status?.message].filter(Boolean).join(': ');
   return { ...headline, message: `${headline.message}; ${text}` };
 };
@@ -251,7 +253,7 @@ const nearLimitHeadline = ({ leak, recovery, ending, refusalOf }: LeakInput): Le
   if (busy || gone || !waiting) return busy ?? gone ?? whileInRoom(leak) ?? afterRoom(leak);
   const [refusal, last] = [refusalOf(waiting.evidence), resizeOf(waiting)];
   if (refusal !== null) return { state: 'Open', ...refused(refusal) };
-  if (last !== undefined && !isOpen(last)) return { state: 'Open', ...resultOf(last) };
+  if (last && (!isOpen(last) || deferralOf(last))) return { state: 'Open', ...resultOf(last) };
   return { state: 'Open', reason: 'Detected', message: asNearLimit(waiting.evidence).summary };
 };
 

@@ -10,7 +10,7 @@ import type { ApprovalRequest } from '../../../kubernetes/objects/approval-reque
 import {
   actedOn,
   actionIdOf,
-  phaseOf,
+  appliedAt,
   wordsOf,
 } from '../../../kubernetes/objects/healing-action.ts';
 import { clockText, deadlineText, estimateText, type Reading } from './time.ts';
@@ -57,10 +57,7 @@ export const waiverText = (action: HealingAction): string => {
 };
 
 /** Returns whether an action has changed something that was not undone. */
-export const isApplied = (action: HealingAction): boolean =>
-  action.spec.mode !== 'DryRun' &&
-  action.status?.actedAt !== undefined &&
-  !['Undoing', 'Undone'].includes(phaseOf(action));
+export const isApplied = (action: HealingAction): boolean => appliedAt(action) !== undefined;
 
 /** The times of a request, as {@link ApprovalRequest} has them. */
 type Deadlines = Pick<ApprovalRequest, 'deadline' | 'decideBy'>;

@@ -4,9 +4,8 @@
 import { isReplacement } from '../../../base/domain/actions/action-traits.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
 import { counted } from '../../../base/domain/text/format.ts';
-import { actionIdOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { actionIdOf, appliedAt, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { resizeIn } from '../../../kubernetes/objects/resizes.ts';
-import { isApplied } from './action.ts';
 import type { EvidenceRow } from './diagnosis.ts';
 import { type Exhaustion, exhaustionOf } from './exhaustion.ts';
 import { detectorOf, type IncidentFacts, isCountedCrash, isLeak, placeOf } from './facts.ts';
@@ -55,9 +54,8 @@ const OLD_LIMIT_MS = 120_000;
 /** Lists the new limits of the Incident's pod that an estimate made at this time may not have known. */
 export const freshLimits = (facts: IncidentFacts, atMs: UnixMs): readonly number[] =>
   facts.actions
-    .filter((each) => isApplied(each) && phaseOf(each) !== 'Failed')
     .filter(({ spec }) => spec.target.uid === placeOf(facts)?.pod.uid)
-    .filter(({ status }) => atMs - Date.parse(status?.actedAt ?? '') < OLD_LIMIT_MS)
+    .filter((each) => atMs - Date.parse(appliedAt(each) ?? '') < OLD_LIMIT_MS)
     .flatMap((each) => resizeIn(each)?.toBytes ?? []);
 
 /** Returns whether an Incident has an estimate that has ended: with the Incident, or with the container that it was made for. */
@@ -65,10 +63,7 @@ export const isEstimateVoid = (facts: IncidentFacts): boolean => {
   const { status, actions } = facts;
   const running = exhaustionIn(facts);
   if (running === null) return false;
-  const changes = [
-    status.occurrences?.lastKilledAt,
-    ...actions.filter(isApplied).map((each) => each.status?.actedAt),
-  ];
+  const changes = [status.occurrences?.lastKilledAt, ...actions.map(appliedAt)];
   return (
     status.state === 'Resolved' ||
     UNCONFIRMED.includes(status.reason) ||

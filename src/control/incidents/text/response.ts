@@ -11,6 +11,8 @@ import { endText as deadlineText } from '../../../base/domain/runtime/clock.ts';
 import { counted } from '../../../base/domain/text/format.ts';
 import {
   actionIdOf,
+  appliedAt,
+  deferralOf,
   isAwaitingApproval,
   isOpen,
   phaseOf,
@@ -49,7 +51,7 @@ const changesText = ({ status, actions }: IncidentFacts, reading: Reading): stri
     (!isReplacement(actionIdOf(action)) || phaseOf(action) !== 'Failed' || replacements > 0);
   const last = new Map(actions.filter(isDone).map((each) => [actionIdOf(each), each]));
   const at = (action: HealingAction): string =>
-    clockText(Date.parse(action.status?.actedAt ?? ''), reading);
+    clockText(Date.parse(appliedAt(action) ?? ''), reading);
   const texts = new Map([...last].map(([id, each]) => [id, `${appliedText(each)} at ${at(each)}`]));
   const [key = '', restart] = [...last].find(([id]) => isReplacement(id)) ?? [];
   const isByTrial =
@@ -154,7 +156,9 @@ const presentText = (facts: IncidentFacts, { isWatchOnly }: Reading): string => 
   if ('invariantRef' in spec) return 'Nothing: Homeostat reports a violation, and does not fix it';
   if (status.quorum?.question) return `waiting for approval of ${status.quorum.question.what}`;
   if ('holdRef' in spec) return 'waiting for approval of the settings';
-  const running = actions.findLast((each) => isOpen(each) && !isAwaitingApproval(each));
+  const running = actions.findLast(
+    (each) => isOpen(each) && !isAwaitingApproval(each) && !deferralOf(each),
+  );
   const waiting = actions.filter(isAwaitingApproval);
   const isNextRemedy =
     !isLeak(facts) && waiting.at(-1) === actions.at(-1) && !status.harm?.recoveredAt;

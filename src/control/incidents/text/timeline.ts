@@ -5,7 +5,7 @@ import type { HealingAction } from '../../../api/healing-action.ts';
 import { changeClause } from '../../../base/domain/diagnosis/change.ts';
 import { ACTION_PHASES } from '../../../base/domain/reasons/status.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
-import { phaseOf } from '../../../kubernetes/objects/healing-action.ts';
+import { deferralOf, phaseOf } from '../../../kubernetes/objects/healing-action.ts';
 import { actionText, appliedText } from './action.ts';
 import type { IncidentFacts } from './facts.ts';
 import { harmOnsetOf } from './harm.ts';
@@ -43,7 +43,7 @@ const ofAction = (action: HealingAction, { status: incident }: IncidentFacts): C
   return [
     [approval && createdAt, `Homeostat requested approval of the ${what}`],
     [approval?.approver && admittedAt, `The ${what} was approved by ${approval?.approver}`],
-    [actedAt, `Homeostat started the ${what}`],
+    [actedAt, [`Homeostat started the ${what}`, deferralOf(action)].filter(Boolean).join(', and ')],
     [finishedAt, `The ${what} ${ENDINGS[phase] ?? 'ended'}: ${message || ACTION_PHASES[phase]}`],
   ];
 };

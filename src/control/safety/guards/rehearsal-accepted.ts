@@ -11,7 +11,16 @@ const refuse = (reason: BlockReason, message: string): Verdict => ({
   message,
 });
 
+/** Since Kubernetes 1.36, admission refuses what the kubelet would call Infeasible. No exception helps against that. */
+const INFEASIBLE = /node didn't have enough allocatable resources|resize is only supported on/;
+const POD_LEVEL = /pods with pod-level resources (cannot be resized|is forbidden)/;
+
 const verdictOf = (answer: DryRunResult): Verdict => {
+  const message = 'message' in answer ? answer.message : '';
+  if (INFEASIBLE.test(message))
+    return refuse('NotResizable', `the API server rejects the resize (Infeasible: ${message})`);
+  if (POD_LEVEL.test(message))
+    return refuse('NotResizable', `this resize needs Kubernetes 1.36 or later: ${message}`);
   switch (answer.kind) {
     case 'accepted':
       return PASS;

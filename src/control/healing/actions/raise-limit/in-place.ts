@@ -27,7 +27,6 @@ type Operations = ReturnType<typeof settingFields>;
 
 /** The kubelet retries a deferred resize when another pod leaves the node, which may be never. */
 const DEFERRED_MS = 30_000;
-const MAX_MESSAGE = 512;
 
 /** Parses the JSON patch that an intent stores as text. */
 export const operationsOf = (intent: Intent | undefined): Operations =>
@@ -119,10 +118,8 @@ const currentPod = ({ pods, current }: TrialInput) =>
  * `DEFERRED_MS`. `null` means that it may still be applied.
  */
 const kubeletRefusal = ({ nowMs, current }: TrialInput, { resizeObstacle }: ObservedPod) => {
-  const { reason, message = '' } = resizeObstacle ?? {};
-  const isDeferredTooLong = reason && nowMs - Date.parse(current.since) >= DEFERRED_MS;
-  const isFinal = reason === 'Infeasible' || isDeferredTooLong;
-  return isFinal ? `${reason}: ${message.slice(0, MAX_MESSAGE)}` : null;
+  const isLate = nowMs - Date.parse(current.since) >= DEFERRED_MS;
+  return resizeObstacle && (resizeObstacle.isFinal || isLate) ? resizeObstacle.text : null;
 };
 
 export const inPlace: TrialRemedy = {

@@ -7,25 +7,24 @@
  * taken from the HealingActions of every namespace on the node. Those are written before the patch, and the count is
  * repeated just before it, so of two shards that resize at once, at least one sees the other.
  */
-import { z } from 'zod';
-import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { isOpen, RECORDS } from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../../kubernetes/objects/parse-kinds.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
+import { countedTotal } from '../../../../kubernetes/objects/pod-total.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { plannedResize } from '../../../../kubernetes/objects/resizes.ts';
 import type { Place } from '../../../gather/reads.ts';
 import { hasMemoryPressure, NODE_SHARE, nodeUsage } from '../../diagnose/limits/bounds.ts';
 import { amountText } from '../../diagnose/limits/resources.ts';
-import { amountAt, CORE } from '../../diagnose/limits/target.ts';
+import { amountAt, CORE, isGuaranteed } from '../../diagnose/limits/target.ts';
 import type { ActionFacts } from '../../execute/action.ts';
+import { memoryOf } from './size.ts';
 
-type Facts = Pick<
-  ActionFacts,
-  'target' | 'peers' | 'container' | 'dependencies' | 'record' | 'nowMs'
->;
+type Facts = Omit<ActionFacts, 'params'>;
 
 /** Three times the longest usual interval of metrics-server. */
 const MAX_AGE_MS = 180_000;
+const REQUESTS = ['requests', 'memory'] as const;
 const POD_METRICS = { group: 'metrics.k8s.io', version: 'v1beta1', resource: 'pods' } as const;
 
 const sum = (amounts: readonly number[]): number => amounts.reduce((a, b) => a + b, 0);
@@ -60,18 +59,11 @@ export const nodeReads = (facts: Facts): Readonly<Record<string, Place>> => ({
   ),
 });
 
-const recordedChange = z.object({ from: z.string(), to: z.string() });
-
 /** Returns `null` if this version cannot read the HealingAction. */
 const resizeOf = (raw: unknown) => {
   const record = parseHealingAction(raw);
-  if (record === null) return null;
-  try {
-    const { from, to } = recordedChange.parse(JSON.parse(record.spec.intents[0]?.body ?? ''));
-    return { record, from: parseQuantity(from) ?? 0, to: parseQuantity(to) ?? 0 };
-  } catch {
-    return null;
-  }
+  const resize = record && plannedResize(record);
+  return resize ? { record, ...resize } : null;
 };
 
 /** The real resizes of a pod, except the one that is being decided. */
@@ -97,7 +89,7 @@ export const pendingBytes = (facts: Facts): number =>
       const limitBytes = facts.peers
         .find(({ uid }) => uid === spec.target.uid)
         ?.containers.find(({ name }) => name === spec.target.container)?.memoryLimitBytes;
-      return Math.max(0, resize.to - (limitBytes ?? resize.from));
+      return Math.max(0, resize.toBytes - (limitBytes ?? resize.fromBytes));
     }),
   );
 
@@ -165,38 +157,36 @@ const memoryOfPod = (facts: Facts, pod: unknown): PodMemory => {
   const resizes = resizesOf(facts, pod).filter((each) => each !== null);
   const amountOf = (holder: unknown, field: 'limits' | 'requests'): number =>
     amountAt(holder, 'resources', field, 'memory') ?? 0;
-  const inits = listAt(pod, 'spec', 'initContainers');
+  const sidecars = listAt(pod, 'spec', 'initContainers').filter(isSidecar);
 
-  const containers = [...listAt(pod, 'spec', 'containers'), ...inits.filter(isSidecar)].map(
-    (spec) => {
-      const name = textAt(spec, 'name');
-      const limit = amountOf(spec, 'limits');
-      // A resize that has ended without a higher limit promises nothing.
-      const own = resizes.filter(
-        ({ record, from }) =>
-          record.spec.target.container === name && (isOpen(record) || limit > from),
-      );
-      const isTarget =
-        textAt(pod, 'metadata', 'uid') === facts.target.uid && name === facts.container;
-      const promised = Math.max(
-        isTarget ? limit : amountOf(spec, 'requests'),
-        ...own.map(({ to }) => to),
-      );
-      // Without metrics it counts as empty, so all that it was promised is still to come.
-      const usage = listAt(metrics, 'containers').find((each) => textAt(each, 'name') === name);
-      const used = amountAt(usage, 'usage', 'memory') ?? 0;
-      const given = Math.max(0, ...own.map(({ from, to }) => to - from));
-      const growth = Math.max(0, promised - used);
-      const likelyGrowth = isTarget || given > 0 ? growth : 0;
-      return { used, growth, likelyGrowth, given, mayNeed: given ? 0 : limit };
-    },
-  );
+  const containers = [...listAt(pod, 'spec', 'containers'), ...sidecars].map((spec) => {
+    const name = textAt(spec, 'name');
+    const limit = amountOf(spec, 'limits');
+    // A resize that has ended without a higher limit promises nothing.
+    const own = resizes.filter(
+      ({ record, fromBytes }) =>
+        record.spec.target.container === name && (isOpen(record) || limit > fromBytes),
+    );
+    const isTarget =
+      textAt(pod, 'metadata', 'uid') === facts.target.uid && name === facts.container;
+    const promised = Math.max(
+      isTarget ? limit : amountOf(spec, 'requests'),
+      ...own.map(({ toBytes }) => toBytes),
+    );
+    // Without metrics it counts as empty, so all that it was promised is still to come.
+    const usage = listAt(metrics, 'containers').find((each) => textAt(each, 'name') === name);
+    const used = amountAt(usage, 'usage', 'memory') ?? 0;
+    const given = Math.max(0, ...own.map(({ fromBytes, toBytes }) => toBytes - fromBytes));
+    const growth = Math.max(0, promised - used);
+    const likelyGrowth = isTarget || given > 0 ? growth : 0;
+    return { used, growth, likelyGrowth, given, mayNeed: given ? 0 : limit };
+  });
 
-  const isStarting = textAt(pod, 'status', 'phase') === 'Pending';
-  const ofWholePod = Math.max(
-    amountAt(pod, 'spec', 'resources', 'requests', 'memory') ?? 0,
-    ...(isStarting ? inits.map((each) => amountOf(each, 'requests')) : []),
-  );
+  // Init containers use no memory once the pod has started.
+  const ofWholePod =
+    textAt(pod, 'status', 'phase') === 'Pending'
+      ? countedTotal(pod, REQUESTS)
+      : (amountAt(pod, 'spec', 'resources', 'requests', 'memory') ?? 0);
   const total = (field: keyof (typeof containers)[number]) =>
     sum(containers.map((each) => each[field]));
   return {
@@ -206,6 +196,30 @@ const memoryOfPod = (facts: Facts, pod: unknown): PodMemory => {
     given: total('given'),
     mayNeed: total('mayNeed'),
   };
+};
+
+/** Returns by how many bytes the target's request can rise before the kubelet defers the resize. */
+const unrequestedBytes = (facts: Facts, allocatable: number): number => {
+  const { rawTarget, container } = facts;
+  const requestOf = (pod: unknown): number =>
+    countedTotal(pod, REQUESTS, (name) =>
+      Math.max(
+        0,
+        ...resizesOf(facts, pod).map((each) =>
+          each?.raisesRequest && isOpen(each.record) && each.record.spec.target.container === name
+            ? each.toBytes
+            : 0,
+        ),
+      ),
+    );
+  // A large init container may already cover a part of the rise. So take a rise that is too large, less its excess.
+  const tooLarge = (memoryOf(facts).limitBytes ?? 0) + allocatable;
+  const own = countedTotal(rawTarget, REQUESTS, (name) => (name === container ? tooLarge : 0));
+  const others = podsOnNode(facts).filter(
+    (pod) => textAt(pod, 'metadata', 'uid') !== facts.target.uid,
+  );
+  const excess = own + sum(others.map(requestOf)) - allocatable;
+  return allocatable - excess;
 };
 
 /** Lists by how many bytes the node lets the target's limit rise, and why. It is 0 if anything is unknown. */
@@ -231,7 +245,11 @@ export const nodeIncrease = (facts: Facts): readonly { by: string; bytes: number
   // above it. That all pods fill their requests at once is rare, and a reserve on top would rule out most busy nodes.
   const likely = left(NODE_SHARE * allocatable, 'below its reserve', 'likelyGrowth');
   const worst = left(allocatable, 'allocatable', 'growth');
-  const ofNode = likely.bytes < worst.bytes ? likely : worst;
+  const byRequests = {
+    by: `node ${nodeName}, whose memory other pods have requested,`,
+    bytes: isGuaranteed(facts) ? unrequestedBytes(facts, allocatable) : Infinity,
+  };
+  const ofNode = [worst, likely, byRequests].reduce((a, b) => (b.bytes < a.bytes ? b : a));
   const free = ofNode.bytes;
   // The share was settled when the resize was recorded. What others took since then must not cancel it.
   if (facts.record.spec !== undefined) return [ofNode];

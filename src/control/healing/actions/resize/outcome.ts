@@ -1,47 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The API server only stores the desired limit. A resize has succeeded when the kubelet reports the new limit for
- * the same container run. Nothing is watched after that, because the leak is known to continue.
+ * the same container run. Nothing is watched after that, because the leak is known to continue. A resize that the
+ * kubelet has put off stays open without a timeout: it may be granted for as long as the pod asks for it.
  */
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import { humanDuration } from '../../../../base/domain/text/duration.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
-import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
+import { deferralOf } from '../../../../kubernetes/objects/healing-action.ts';
 import type { SettleInput, SettleResult, VerifyInput, VerifyResult } from '../../execute/action.ts';
 import { changeIn } from './size.ts';
 
-const MAX_MESSAGE_LENGTH = 512;
-
-const kubeletReason = ({ resizeObstacle: condition }: ObservedPod): string =>
-  condition === undefined
-    ? ''
-    : ` (${condition.reason}: ${condition.message.slice(0, MAX_MESSAGE_LENGTH)})`;
-
 /** Checks whether the kubelet has applied the new limit. */
-export const settleResize = ({ record: { spec }, pods }: SettleInput): SettleResult => {
-  const change = changeIn(spec.intents[0]);
-  const pod = pods.find(({ facts }) => facts.uid === spec.target.uid);
-  const container = pod?.facts.containers.find(({ name }) => name === change.container);
-  if (pod === undefined || container === undefined) {
-    return {
+export const settleResize = ({ record, pods }: SettleInput): SettleResult => {
+  const { to, restartCount, container: name } = changeIn(record.spec.intents[0]);
+  const deferral = deferralOf(record);
+  const overtaken = (what: string) =>
+    ({
       kind: 'obsolete',
-      what: `the pod was deleted before the limit ${change.to} was applied`,
-    };
-  }
-  const requested = `${change.to}${kubeletReason(pod)}`;
+      what: `${deferral ?? `the limit ${to} was requested`}, and then ${what}`,
+    }) as const;
+  const pod = pods.find(({ facts }) => facts.uid === record.spec.target.uid);
+  const container = pod?.facts.containers.find((each) => each.name === name);
+  if (pod === undefined || container === undefined)
+    return overtaken('the pod was deleted without it');
   // This is checked before the limit: a restarted container may have the new limit too, but the resize did not save it.
-  const hasTerminated =
-    container.restartCount !== change.restartCount || container.startedAtMs === null;
-  if (hasTerminated) {
-    const what = `container ${container.name} terminated before it reported the limit ${requested}`;
+  if (container.restartCount !== restartCount || container.startedAtMs === null) {
     const isKilled = container.lastTermination?.reason === 'OOMKilled';
-    return { kind: 'obsolete', what, ...(isKilled && { reason: 'OOMKilled' }) };
+    const what = `container ${name} terminated without it`;
+    return { ...overtaken(what), ...(isKilled && { reason: 'OOMKilled' }) };
   }
-  const wantedBytes = parseQuantity(change.to) ?? Number.POSITIVE_INFINITY;
+  const wantedBytes = parseQuantity(to) ?? Number.POSITIVE_INFINITY;
   if ((container.memoryLimitBytes ?? 0) >= wantedBytes) return { kind: 'settled' };
-  return pod.resizeObstacle?.reason === 'Infeasible'
-    ? { kind: 'obsolete', reason: 'Refused', what: `the kubelet rejected the limit ${requested}` }
-    : { kind: 'waiting', what: `the kubelet has not applied the limit ${requested}` };
+  const isRequested = pod.pendingLimits?.[`${name}/memory`] === wantedBytes;
+  if (deferral && !isRequested) return overtaken('another client set the limit');
+  // A condition on a pod that does not show our request yet is about an earlier one.
+  const obstacle = isRequested ? pod.resizeObstacle : undefined;
+  if (obstacle?.isFinal) {
+    const what = `the kubelet rejected the limit ${to} (${obstacle.text})`;
+    return { kind: 'obsolete', reason: 'Refused', what };
+  }
+  // The kubelet drops its condition a moment before it reports the limit, so the last one stands until then.
+  const what = obstacle ? `the kubelet put off the limit ${to} (${obstacle.text})` : deferral;
+  return what
+    ? { kind: 'waiting', what, keepWaiting: true, reason: 'Deferred' }
+    : { kind: 'waiting', what: `the kubelet has not applied the limit ${to}` };
 };
 
 const gainedTimeText = ({ spec }: HealingAction): string => {

@@ -45,7 +45,7 @@ export const preconditions: readonly Precondition<ResizeParams>[] = [
     reason: 'NotResizable',
     objection: (facts) =>
       memoryOf(facts).limitBytes === null
-        ? `${containerText(facts)} has no memory limit of its own`
+        ? `${containerText(facts)} has no memory limit of its own, and that of a whole pod is not resized`
         : null,
   },
   {

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { isGuaranteed } from '../../diagnose/limits/target.ts';
 import type { ActionFacts, Intent } from '../../execute/action.ts';
 
 const MIB = 2 ** 20;
@@ -108,15 +109,14 @@ export interface ResizeChange {
 
 /** Computes the change that raises the limit. */
 export const changeFor = (facts: ActionFacts, toBytes: number): ResizeChange => {
-  const { container, target, rawTarget } = facts;
+  const { container, target } = facts;
   const { pointer, limitText: from } = memoryOf(facts);
-  const isGuaranteed = textAt(rawTarget, 'status', 'qosClass') === 'Guaranteed';
   return {
     container,
     pointer,
     from,
     to: `${toBytes / MIB}Mi`,
-    of: isGuaranteed ? ['limits', 'requests'] : ['limits'],
+    of: isGuaranteed(facts) ? ['limits', 'requests'] : ['limits'],
     restartCount: target.containers.find(({ name }) => name === container)?.restartCount ?? 0,
   };
 };

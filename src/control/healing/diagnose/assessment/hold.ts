@@ -12,7 +12,7 @@ import { restsOnLead } from '../../../../base/domain/diagnosis/cause.ts';
 import { isRefuted } from '../../../../base/domain/diagnosis/changes/verdict.ts';
 import { isCausedByChange, isShared } from '../../../../base/domain/diagnosis/fault.ts';
 import { isOpen, isTrial, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
-import { isApplied } from '../../../incidents/text/action.ts';
+import { hasActed } from '../../../incidents/occurrences.ts';
 import { type ChangeLead, verdictsOnLeads } from '../changes/leads.ts';
 import { hasSameOnset } from '../changes/weighing.ts';
 import { workloadUidOf } from '../faults/cases.ts';
@@ -129,7 +129,7 @@ const outweighs = (facts: HoldFacts, current: IncidentDiagnosis): boolean => {
   // longer than the restart explains, and holding its result would hide that.
   if (hasExpired(facts) || held.check === 'BackendRestarted') return false;
 
-  const applied = stage === 'settled' ? actions.filter(isApplied) : [];
+  const applied = stage === 'settled' ? actions.filter(hasActed) : [];
   // While a trial runs, its new pods distort the evidence. It must also be verified against the cause that led to it.
   if (applied.some((each) => isTrial(each) && isOpen(each))) return true;
   // A trial stops its pod before its record says so.

@@ -16,7 +16,7 @@ import {
   isTrial,
   phaseOf,
 } from '../../../../kubernetes/objects/healing-action.ts';
-import { isApplied } from '../../../incidents/text/action.ts';
+import { hasActed } from '../../../incidents/occurrences.ts';
 import { isWorseHarm } from '../grouping/expiry.ts';
 import type { IncidentCase, Stage } from '../model.ts';
 import type { AssessmentInput } from './assessment.ts';
@@ -48,7 +48,7 @@ const settlesDiagnosis = (
   // Another controller has overwritten the fix, so the diagnosis was never put to the test.
   if (isOverwritten(action)) return false;
   // A trial is only a guess, and commits to nothing until it has touched a pod.
-  if (isTrial(action) && !isApplied(action)) return false;
+  if (isTrial(action) && !hasActed(action)) return false;
   // While a fix for an unconfirmed cause awaits approval, the approver should still get a better diagnosis.
   const isUnconfirmed = diagnosis?.doubt !== undefined && diagnosis.release === undefined;
   if (isUnconfirmed && isAwaitingApproval(action)) return false;

@@ -8,6 +8,7 @@ import type { ReachedLimit } from '../../../../api/reached-limit.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { unavailable } from '../../../../kubernetes/objects/max-unavailable.ts';
 import { isSidecar } from '../../../../kubernetes/objects/pod-facts.ts';
+import { countedTotal } from '../../../../kubernetes/objects/pod-total.ts';
 import { listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { amountText, limitOf, stepsIn } from './resources.ts';
 import {
@@ -84,7 +85,7 @@ const quotaBounds = (facts: LimitFacts, quota: unknown): readonly Bound[] => {
     // If the quota does not report its usage yet, it counts as used up.
     const used = amountAt(quota, 'status', 'used', key) ?? hard;
     const unused = hard - used - (facts.pendingBytes ?? 0);
-    const onePod = podTotal(facts, amounts);
+    const onePod = countedTotal(facts.rawTarget, [amounts, resource]);
     const keepsOnePod = facts.mayBeReplaced === true && unused >= onePod;
     // In a rollout with a surge, the last old pod runs beside all new ones.
     const free = unused - (surges || keepsOnePod ? onePod : 0);

@@ -95,8 +95,10 @@ export const presentLimit = (facts: LimitFacts): number =>
 
 export const changesTemplate = ({ params }: LimitFacts): boolean => params.method === 'Template';
 
-export const isGuaranteed = ({ rawTarget }: LimitFacts): boolean =>
-  textAt(rawTarget, 'status', 'qosClass') === 'Guaranteed';
+/** Returns whether the containers make the pod Guaranteed. With pod-level resources, only those decide its class. */
+export const isGuaranteed = ({ rawTarget }: Pick<LimitFacts, 'rawTarget'>): boolean =>
+  textAt(rawTarget, 'status', 'qosClass') === 'Guaranteed' &&
+  at(rawTarget, 'spec', 'resources', 'limits') === undefined;
 
 export const templateHasRequest = (facts: LimitFacts): boolean =>
   at(inTemplate(facts)?.spec, 'resources', 'requests', resourceOf(facts)) !== undefined;

@@ -73,6 +73,11 @@ const sendNext = (state: ProtocolState, now: ClockReading): ProtocolTransition =
 
 type Waiting = Extract<SettleResult, { kind: 'waiting' }>;
 
+const reportWait = (state: ProtocolState, { reason, what }: Waiting, now: ClockReading) =>
+  reason && state.record.status?.message !== what
+    ? writeStatus(state, now, { phase: 'Settling', reason, message: what })
+    : null;
+
 /** Keeps waiting for an effect, sends the write that unblocks it, or gives up when its time is over. */
 const notSettled = (
   state: ProtocolState,
@@ -183,7 +188,8 @@ export const settleAction = (
     return continueTrial(state, { for: 'trial', remedy: progress.remedy, input }, now);
   // This comes before the other results: a record that is being undone must not time out or start its undo again.
   if (phaseOf(record) === 'Undoing') return continueUndo(state, progress, now);
-  if (progress.kind === 'waiting') return notSettled(state, progress, input, now);
+  if (progress.kind === 'waiting')
+    return reportWait(state, progress, now) ?? notSettled(state, progress, input, now);
   if (progress.kind === 'ended')
     return finish(state, progress, now, progress.job && { job: progress.job });
   if (progress.kind === 'obsolete') {

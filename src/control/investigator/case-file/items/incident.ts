@@ -5,7 +5,12 @@ import type { IncidentStatus } from '../../../../api/incident.ts';
 import { decodePlot, type IncidentPlot } from '../../../../api/incident-plot.ts';
 import { logQuote, withoutQuotes } from '../../../../base/domain/telemetry/quotation.ts';
 import { significant } from '../../../../base/domain/text/format.ts';
-import { actionIdOf, phaseOf } from '../../../../kubernetes/objects/healing-action.ts';
+import {
+  actionIdOf,
+  appliedAt,
+  isStopgapRecord,
+  phaseOf,
+} from '../../../../kubernetes/objects/healing-action.ts';
 import { parseHealingAction } from '../../../../kubernetes/objects/parse-kinds.ts';
 import { observationsOf } from '../../../incidents/text/investigation.ts';
 import { type CaseFacts, ofKind, withholdsShared, workloadKey } from '../facts.ts';
@@ -111,14 +116,14 @@ const actionLines = (facts: CaseFacts) =>
     .map((record) => {
       const { spec, status, metadata } = record;
       const fields = spec.revert?.fields?.map(({ kind, name, path }) => `${kind}/${name} ${path}`);
-      const applied = status?.actedAt && clockText(Date.parse(status.actedAt), facts.nowMs);
+      const time = isStopgapRecord(record) ? appliedAt(record) : status?.actedAt;
       const text = listed([
         `Homeostat's ${actionIdOf(record)} of ${workloadKey(spec.workload)}, pod ${spec.target.name}`,
-        applied ? `applied at ${applied}` : 'not applied',
+        time ? `applied at ${clockText(Date.parse(time), facts.nowMs)}` : 'not applied',
         listed([phaseOf(record), status?.reason, status?.verification?.verdict], ' '),
         fields && `restores the changed fields ${fields.join('; ')}`,
         spec.revert?.helm && `undoes a Helm release that changed ${spec.revert.helm.unrestorable}`,
-        applied && status?.message,
+        status?.actedAt && status?.message,
       ]);
       return { object: `HealingAction/${metadata.name}`, text };
     });

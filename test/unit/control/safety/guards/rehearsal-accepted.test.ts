@@ -30,6 +30,21 @@ describe('rehearsalAccepted', () => {
         says: ['DryRunRefused', 'exception for the operator', 'webhook "w" denied'],
       },
       {
+        when: 'admission finds a resize larger than the node',
+        input: having({
+          dryRun: { kind: 'notAdmitted', message: "node didn't have enough allocatable resources" },
+        }),
+        says: ['NotResizable', 'Infeasible'],
+      },
+      ...[
+        'pods with pod-level resources cannot be resized',
+        'resize of pods with pod-level resources is forbidden',
+      ].map((message) => ({
+        when: `it says "${message}"`,
+        input: having({ dryRun: { kind: 'refused', status: 422, message } }),
+        says: ['NotResizable', '1.36'] as const,
+      })),
+      {
         when: 'the pod is another one',
         input: having({ dryRun: { kind: 'targetChanged', message: 'uid differs' } }),
         says: ['TargetChanged', 'uid differs'],

@@ -144,6 +144,40 @@ describe('the memory of a node', () => {
     expect(await decide(cluster, raws[0])).toMatchObject({ to });
   });
 
+  const requesting = (mib: number) => ({ resources: { requests: { memory: `${mib}Mi` } } });
+  const small = { ...FULL, used: 100 };
+  it.each<[string, object, object, string]>([
+    ['an init container', {}, { initContainers: [requesting(3_200)] }, '800Mi'],
+    ['overhead', {}, { overhead: { memory: '3100Mi' } }, '700Mi'],
+    [
+      'a sidecar before an init container',
+      {},
+      { initContainers: [{ ...requesting(300), restartPolicy: 'Always' }, requesting(3_000)] },
+      '700Mi',
+    ],
+    [
+      'an init container, and its own as large as the new request',
+      { initContainers: [requesting(900)] },
+      { initContainers: [requesting(3_100)] },
+      '900Mi',
+    ],
+  ])('bounds only a rising request by a neighbor with %s', async (_, own, spec, to) => {
+    const limitFor = async (request: number) => {
+      const target = { ...FULL, request, spec: own };
+      const { cluster, raws } = nodeWith(4_000, [target, { ...small, spec }]);
+      return (await decide(cluster, raws[0])).to;
+    };
+    expect([await limitFor(500), await limitFor(200)]).toEqual([to, '1000Mi']);
+  });
+
+  it('is not requested twice by resizes that are not written yet', async () => {
+    const guaranteed = { ...FULL, request: 500 };
+    const large = { ...small, spec: { initContainers: [requesting(2_300)] } };
+    const { server, cluster, raws } = nodeWith(4_000, [guaranteed, guaranteed, large]);
+    server.put(ACTIONS, (await decide(cluster, raws[0])).record);
+    expect((await decide(cluster, raws[1])).to).toBe('700Mi');
+  });
+
   it('is not all taken by a namespace that asks first', async () => {
     const greedy = Array.from({ length: 5 }, () => ({ ...FULL, namespace: 'greedy' }));
     const { server, cluster, raws } = nodeWith(5_000, [...greedy, FULL]);
@@ -274,6 +308,15 @@ describe('a resize near the limit', () => {
       { ...FULL, spec: { initContainers, ...limited('1000Mi') } },
     ]);
     expect(await decide(cluster, raws[0])).toMatchObject({ to: '700Mi' });
+  });
+
+  it('leaves the request alone where pod-level resources make the pod Guaranteed', async () => {
+    const whole = { memory: '2000Mi' };
+    const spec = { resources: { limits: whole, requests: whole } };
+    const { cluster, raws } = nodeWith(8_000, [{ ...FULL, request: 500, spec }]);
+    expect(changeIn((await decide(cluster, raws[0])).record.spec.intents[0]).of).toEqual([
+      'limits',
+    ]);
   });
 
   it.each([
