@@ -4,69 +4,61 @@
 import { z } from 'zod';
 import { durationFrom } from '../../api/scalars.ts';
 import { QUEUE } from '../../base/domain/cluster/marks.ts';
+import type { RecordedFault } from '../../base/domain/diagnosis/open-fault.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
-import { BACKLOG_CLASSES, IDLE_CONSUMER } from '../../base/domain/telemetry/queue.ts';
-import { durationMs, humanDuration } from '../../base/domain/text/duration.ts';
-import { defineSymptom, type Finding, type Watch, type WorkloadView } from '../triggers/symptom.ts';
+import { BACKLOG_CLASSES } from '../../base/domain/telemetry/queue.ts';
+import { durationMs } from '../../base/domain/text/duration.ts';
+import {
+  defineSymptom,
+  type Finding,
+  type Recheck,
+  type Watch,
+  type WorkloadView,
+} from '../triggers/symptom.ts';
 import { ALLOWED_WAIT, BacklogAlarms, isGrowing, RECENT_MS, spaced } from './backlog-alarms.ts';
+import { fine, firing, type State } from './findings.ts';
 import { type PolledQueue, PolledQueues, type QueueSample } from './polled-queues.ts';
+import { markLeftTopics, type Release, type Standing, standstillsOf } from './standstills.ts';
 import { UsualWait } from './usual-wait.ts';
 
-/**
- * A queue stands still over at least so many scrapes, in which so many messages arrive. A length that does not change
- * at all may be the last value of an exporter that has lost its broker, or a marker that no consumer ever reads. So it
- * counts only for a consumer that is known to be idle, and after `restingMs`.
- */
-const STANDSTILL = { scrapes: 3, arrivals: 5, restingMs: 300_000 } as const;
-/** The consumer is idle if it has held no message for this long. It may have finished one when the standstill began. */
+/** The consumer is idle if it has been gone, and held no message, for this long. It may have finished one when the standstill began. */
 const IDLE_MS = 40_000;
+/** A consumer that stops after a minute with this many times its usual work may be rate-limited, and gets `waitMs`. */
+const RATE_LIMIT = { times: 1.5, minuteMs: 60_000, waitMs: 900_000 } as const;
 
-type State = keyof typeof BACKLOG_CLASSES;
 /** The order in which the queues of one consumer are reported. */
 const ORDER: readonly (string | undefined)[] = Object.values(BACKLOG_CLASSES);
 
-/** @param all the queues of the consumer, which may have no room for this one while it works on another */
+/**
+ * Only a missing consumer is idle. One that reads a stream, uses auto-ack or obeys a rate limit holds no message either.
+ * @param all the queues of the consumer, which may have no room for this one while it works on another
+ */
 const stateOf = (queue: PolledQueue, now: QueueSample, all: readonly PolledQueue[]): State => {
   const holds = ({ heldMs }: PolledQueue): boolean => now.atMs - heldMs < IDLE_MS;
   const isDisconnected = now.consumers === 0 && now.atMs - queue.connectedMs >= IDLE_MS;
   if (isDisconnected) return holds(queue) ? 'stalled' : 'idle';
-  if (all.some(holds)) return 'busy';
-  return now.active === undefined ? 'stalled' : 'idle';
+  return all.some(holds) ? 'busy' : 'stalled';
 };
 
-const consumerText = (state: State, { consumers, active }: QueueSample): string => {
-  if (state === 'slow') return 'it takes messages, but more arrive';
-  if (state === 'busy')
-    return active ? `it holds ${active}` : 'it has just held some, or holds those of another queue';
-  if (consumers === 0) return 'the broker has no consumer for it';
-  return state === 'idle' ? 'it holds no message' : 'no metric shows whether it holds a message';
+/** A consumer that holds no message, and whose broker cannot say whether it is there, may be waiting for a rate limit. */
+const mayBeLimited = ({ samples }: PolledQueue, now: QueueSample, waitMs: number): boolean => {
+  if (now.active !== 0 || now.consumers !== undefined || waitMs >= RATE_LIMIT.waitMs) return false;
+  const stoppedMs = now.atMs - waitMs;
+  const first = samples.find(({ done }) => done !== undefined);
+  const last = samples.findLast(({ atMs }) => atMs <= stoppedMs - RATE_LIMIT.minuteMs);
+  if (first?.done === undefined || last?.done === undefined) return false;
+  const usual = Math.max(0, last.done - first.done) / (last.atMs - first.atMs);
+  return (now.done ?? 0) - last.done > RATE_LIMIT.times * usual * (stoppedMs - last.atMs);
 };
 
-const seenOf = ({ samples }: PolledQueue, now: QueueSample) => {
-  const fromMs = samples[0]?.atMs ?? now.atMs;
-  const intervalMs = Math.max(RECENT_MS / 3, (now.atMs - fromMs) / samples.length);
-  return { fromMs, toMs: now.atMs, samples: samples.length, intervalMs };
-};
-
-const found = (queue: PolledQueue, now: QueueSample, state: State, waitMs: number): Finding => {
-  const { name } = queue.watched;
-  const course = state === 'slow' ? 'has not been empty' : 'has not drained';
-  return {
-    state: 'firing',
-    classification: BACKLOG_CLASSES[state],
-    key: name,
-    summary: `its queue ${name} ${course} for ${humanDuration(waitMs)}, and ${Math.round(now.waiting)} messages are waiting; ${consumerText(state, now)}`,
-    sinceMs: now.atMs - waitMs,
-    seen: seenOf(queue, now),
-    lastBadMs: now.atMs,
-    measures: {
-      waitingMessages: Math.round(now.waiting),
-      waitMs,
-      ...(state === 'idle' && { [IDLE_CONSUMER]: 1 }),
-      ...(now.active !== undefined && { activeMessages: now.active }),
-      ...(now.consumers !== undefined && { consumers: now.consumers }),
-    },
-  };
+/** Finds a consumer that finishes messages and falls behind. What is too early to tell is suspect. */
+const lagging = (queue: PolledQueue, now: QueueSample, allowedMs: number, wasFiring: boolean) => {
+  const ends = spaced(queue.samples);
+  const grows = isGrowing(ends, wasFiring);
+  // Without a finished message in the last period, it is not known that the consumer is only slow.
+  const works = queue.topics.some(({ finished }) => finished.atMs > (ends[1]?.atMs ?? now.atMs));
+  if (grows && works && now.waitMs >= allowedMs) return 'firing';
+  return grows || ends.length < 2 ? 'suspect' : undefined;
 };
 
 /** Says why nothing can be said of a queue now. */
@@ -82,8 +74,10 @@ class BacklogWatch implements Watch {
   readonly #alarms = new BacklogAlarms();
   readonly #usual = new UsualWait();
   readonly #leastMs: number;
-  /** The standstill of each queue at the last look. */
-  #standing: ReadonlyMap<string, { readonly fromMs: UnixMs; readonly toMs: UnixMs }> = new Map();
+  /** The longest standstill of each queue at the last look. */
+  readonly #standing = new WeakMap<PolledQueue, (Standing & { sinceMs: UnixMs }) | undefined>();
+  /** When a pod of an earlier template was last seen. */
+  #oldPodMs: UnixMs = 0;
 
   constructor(leastMs: number) {
     this.#leastMs = leastMs;
@@ -95,9 +89,10 @@ class BacklogWatch implements Watch {
 
   look(view: WorkloadView, nowMs: UnixMs): Finding {
     const all = view.use(PolledQueues).of(view.workload.uid);
-    this.#learn(all, view, nowMs);
+    const release = this.#releaseOf(view, nowMs);
+    for (const queue of all) markLeftTopics(queue, release);
     const findings = this.#alarms.next(
-      all.map((each) => [each.watched.name, (was) => this.#find(each, all, was, nowMs)]),
+      all.map((each) => [each.watched.name, (was) => this.#find(each, view, was, nowMs)]),
       view.containers,
       nowMs,
     );
@@ -105,56 +100,72 @@ class BacklogWatch implements Watch {
       state === 'firing' ? ORDER.indexOf(classification) : ORDER.length;
     const [worst] = findings.toSorted((a, b) => rank(a) - rank(b));
     if (worst !== undefined) return worst;
-    const known = all.find((each) => whyUnknown(each, nowMs) === undefined);
-    if (known?.newest !== undefined)
-      return {
-        state: 'fine',
-        summary: `${Math.round(known.newest.waiting)} messages are waiting in its queue ${known.watched.name}`,
-        seen: seenOf(known, known.newest),
-      };
-    const summary = all[0] && whyUnknown(all[0], nowMs);
-    return { state: 'unknown', summary: summary ?? `it names no queue in the annotation ${QUEUE}` };
+    const known = all.find((each) => !each.newest?.isGone && !whyUnknown(each, nowMs));
+    if (known?.newest !== undefined) return fine(known, known.newest);
+    if (all[0] === undefined)
+      return { state: 'unknown', summary: `it names no queue in the annotation ${QUEUE}` };
+    const gone = `the exporter reports no lag of its queue ${all[0].watched.name}`;
+    return { state: 'unknown', summary: whyUnknown(all[0], nowMs) ?? gone };
+  }
+
+  /** To a new process, a topic that is stuck looks like one that was left. */
+  recheck({ classification, measures }: RecordedFault): Recheck | null {
+    if (classification !== BACKLOG_CLASSES.stuck || 'partition' in measures) return null;
+    return ({ view }) =>
+      view
+        .use(PolledQueues)
+        .of(view.workload.uid)
+        .every(({ topics }) => topics.every((each) => !each.hasAlwaysStood));
+  }
+
+  #releaseOf({ rollout, containers }: WorkloadView, nowMs: UnixMs): Release | undefined {
+    if (rollout === null) return undefined;
+    if (containers.some((each) => each.templateHash !== rollout.template)) this.#oldPodMs = nowMs;
+    return { fromMs: rollout.sinceMs, toMs: Math.max(rollout.sinceMs, this.#oldPodMs) };
   }
 
   /** A standstill that the same processes have ended may be their schedule. */
-  #learn(all: readonly PolledQueue[], { containers }: WorkloadView, nowMs: UnixMs): void {
-    const standing = new Map<string, { fromMs: UnixMs; toMs: UnixMs }>();
-    for (const { watched, standstill, newest } of all) {
-      if (standstill === undefined || newest === undefined || newest.paused) continue;
-      const before = this.#standing.get(watched.name);
-      const hasEnded = before !== undefined && before.fromMs !== standstill.first.atMs;
-      if (
-        hasEnded &&
-        containers.every(({ startedAtMs }) => (startedAtMs ?? nowMs) <= before.fromMs)
-      )
-        this.#usual.add(before.toMs - before.fromMs, nowMs);
-      standing.set(watched.name, { fromMs: standstill.first.atMs, toMs: newest.atMs });
-    }
-    this.#standing = standing;
+  #learn(queue: PolledQueue, now: Standing | undefined, view: WorkloadView, nowMs: UnixMs): void {
+    const before = this.#standing.get(queue);
+    this.#standing.set(queue, now && { ...now, sinceMs: now.part.standstill.sinceMs });
+    if (before === undefined) return;
+    const isBack = before.part.newest.isGone && !queue.newest?.isGone;
+    const hasEnded = isBack || before.part.finished.atMs > before.sinceMs;
+    if (
+      hasEnded &&
+      view.containers.every(({ startedAtMs }) => (startedAtMs ?? nowMs) <= before.sinceMs)
+    )
+      this.#usual.add(before.stoodMs, nowMs);
   }
 
-  #find(queue: PolledQueue, all: readonly PolledQueue[], wasFiring: boolean, nowMs: UnixMs) {
-    const { newest: now, standstill, samples } = queue;
+  #find(queue: PolledQueue, view: WorkloadView, wasFiring: boolean, nowMs: UnixMs) {
+    const { newest: now } = queue;
     const summary = whyUnknown(queue, nowMs);
-    if (summary !== undefined || now === undefined || standstill === undefined)
+    if (summary !== undefined || now === undefined) {
+      this.#standing.delete(queue);
       return { state: 'unknown', summary: summary ?? '' } as const;
-    if (now.waiting === 0) return undefined;
+    }
+    const state = stateOf(queue, now, view.use(PolledQueues).of(view.workload.uid));
+    // A group without Ready pods is expected to vanish.
+    const isAbsent = now.isGone ? view.containers.some((each) => each.podReady) : state === 'idle';
+    const standing = standstillsOf(queue, isAbsent);
+    this.#learn(queue, standing[0], view, nowMs);
     const allowedMs = Math.max(this.#leastMs, ALLOWED_WAIT.times * this.#usual.ms(nowMs));
-    const stoodMs = now.atMs - standstill.first.atMs;
-    const state = stateOf(queue, now, all);
-    const isFed = now.messages - standstill.first.messages >= STANDSTILL.arrivals;
-    const counts = isFed || (state === 'idle' && stoodMs >= STANDSTILL.restingMs);
-    if (stoodMs >= allowedMs && standstill.scrapes >= STANDSTILL.scrapes && counts)
-      return found(queue, now, state, stoodMs);
-    const ends = spaced(samples);
-    const grows = isGrowing(ends, wasFiring);
-    // Without a finished message in the last period, it is not known that the consumer is only slow.
-    const works = standstill.first.atMs > (ends[1]?.atMs ?? now.atMs);
-    if (grows && works && now.waitMs >= allowedMs) return found(queue, now, 'slow', now.waitMs);
-    const isUndecided = grows || ends.length < 2;
-    return isUndecided
-      ? { ...found(queue, now, state, stoodMs), state: 'suspect' as const }
-      : undefined;
+    const overdue = standing.filter(({ stoodMs }) => stoodMs >= allowedMs);
+    const stuck = overdue.filter(({ isOvertaken }) => isOvertaken);
+    // A topic says more than its partitions.
+    const { part } = stuck.find((each) => queue.topics.includes(each.part)) ?? stuck[0] ?? {};
+    if (part && state !== 'idle') {
+      const waitMs = now.atMs - part.standstill.sinceMs;
+      return firing(queue, now, { state: 'stuck', waitMs, part: part.newest });
+    }
+    const waitMs = overdue.find(({ isOvertaken }) => !isOvertaken)?.stoodMs;
+    if (waitMs && !mayBeLimited(queue, now, waitMs)) return firing(queue, now, { state, waitMs });
+    const lag = now.waiting > 0 ? lagging(queue, now, allowedMs, wasFiring) : undefined;
+    if (lag === 'firing') return firing(queue, now, { state: 'slow', waitMs: now.waitMs });
+    if (lag === undefined && standing.length === 0 && !now.isGone) return undefined;
+    const suspected = firing(queue, now, { state, waitMs: standing[0]?.stoodMs ?? 0 });
+    return { ...suspected, state: 'suspect' as const };
   }
 }
 

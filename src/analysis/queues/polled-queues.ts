@@ -3,38 +3,32 @@
 
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import {
+  type QueuePart,
   type QueueReading,
   type QueueScrape,
   queueKey,
   type WatchedQueue,
 } from '../../base/domain/telemetry/queue.ts';
 import { Backlog, type BacklogSample } from './backlog.ts';
+import { Progress } from './progress.ts';
 
 /** What happened in a longer gap between two scrapes is unknown. */
 const MAX_GAP_MS = 150_000;
 
-/** `messages` includes those that the consumer holds, or a new pod that only prefetches some would seem to work. */
-export type QueueSample = BacklogSample & QueueScrape;
+export type QueueSample = BacklogSample & Omit<QueueScrape, 'parts'>;
 
-/** The scrapes since the last sign that a message was finished. */
-export interface Standstill {
-  readonly first: QueueSample;
-  readonly scrapes: number;
-}
-
-const hasMoved = (before: QueueSample, now: QueueSample): boolean =>
-  before.waiting === 0 ||
-  now.waiting === 0 ||
-  now.messages < before.messages ||
-  (now.done ?? 0) > (before.done ?? 0) ||
-  Boolean(before.paused || now.paused);
+const keyOf = ({ topic, partition }: QueuePart): string => `${topic} ${partition}`;
 
 export class PolledQueue {
   readonly watched: WatchedQueue;
   readonly #backlog = new Backlog<QueueSample>();
+  /** Outlives a gap, after which a topic that does not resume must not pass for one that was left. */
+  #known = new Map<string, Progress>();
   /** `undefined` while Prometheus lacks the queue. */
   newest: QueueSample | undefined;
-  standstill: Standstill | undefined;
+  /** The parts in the newest scrape. A queue without topics is its only topic. */
+  topics: readonly Progress[] = [];
+  partitions: readonly Progress[] = [];
   /** Why the last poll brought no scrape. */
   problem: string | undefined;
   /** When a message was last seen with the consumer, and when a consumer was last seen to be connected. */
@@ -45,7 +39,7 @@ export class PolledQueue {
     this.watched = watched;
   }
 
-  /** Oldest first, without a gap. `waitMs` is the time since the queue was last empty. */
+  /** Oldest first, without a gap and without the topics that were left. `waitMs` is the time since the queue was last empty. */
   get samples(): readonly QueueSample[] {
     return this.#backlog.samples;
   }
@@ -58,22 +52,32 @@ export class PolledQueue {
   }
 
   #forget(): void {
-    [this.newest, this.standstill, this.heldMs, this.connectedMs] = [undefined, undefined, 0, 0];
+    [this.newest, this.heldMs, this.connectedMs] = [undefined, 0, 0];
     this.#backlog.samples.length = 0;
   }
 
-  #add(scrape: QueueScrape): void {
-    const { atMs, waiting, active = 0, consumers = 0 } = scrape;
+  #add({ parts, ...scrape }: QueueScrape): void {
+    const { atMs, active = 0, consumers = 0, paused, isGone } = scrape;
     const gapMs = atMs - (this.newest?.atMs ?? atMs);
-    if (Math.abs(gapMs) > MAX_GAP_MS) this.#forget();
+    if (Math.abs(gapMs) > MAX_GAP_MS || isGone !== this.newest?.isGone) this.#forget();
     const before = this.newest;
     if (before !== undefined && gapMs <= 0) return;
+    const all = (parts ?? [scrape]).map((part) => {
+      const isFree = Boolean(paused) || (part.waiting === 0 && !isGone);
+      const now = { ...part, atMs, isFree, messages: part.waiting + (parts ? 0 : active) };
+      const progress = this.#known.get(keyOf(part))?.add(now, before?.atMs) ?? new Progress(now);
+      this.#known.set(keyOf(part), progress);
+      return progress;
+    });
+    if (parts) this.#known = new Map(all.map((each) => [keyOf(each.newest), each]));
+    this.topics = all.filter(({ newest }) => newest.partition === undefined);
+    this.partitions = all.filter(({ newest }) => newest.partition !== undefined);
+    const waiting = this.topics.reduce(
+      (sum, each) => sum + (each.isLeft ? 0 : each.newest.waiting),
+      0,
+    );
     const waitMs = waiting > 0 && before?.waiting ? before.waitMs + gapMs : 0;
-    const sample = { ...scrape, messages: waiting + active, waitMs };
-    this.standstill =
-      before && this.standstill && !hasMoved(before, sample)
-        ? { ...this.standstill, scrapes: this.standstill.scrapes + 1 }
-        : { first: sample, scrapes: 1 };
+    const sample = { ...scrape, waiting, messages: waiting + active, waitMs };
     if (active > 0) this.heldMs = atMs;
     if (consumers > 0) this.connectedMs = atMs;
     this.newest = sample;

@@ -10,10 +10,14 @@ import {
 import { equalTo, literally, quoted } from './promql.ts';
 import type { Labels, Selector } from './source.ts';
 
-/** The selectors of a role add up. */
-type Roles = { readonly waiting: readonly [Selector] } & Partial<
-  Record<QueueRole, readonly Selector[]>
->;
+/**
+ * More that an exporter can say. A stream keeps the messages that were read, so only its `streamLag` waits. `alive` is
+ * about no queue: it is above 0 while the exporter reaches its broker.
+ */
+export type Role = QueueRole | 'stream' | 'streamLag' | 'alive';
+
+/** The selectors of a role add up. The first role is `waiting`. */
+type Roles = { readonly waiting: readonly [Selector] } & Partial<Record<Role, readonly Selector[]>>;
 
 interface Exporter {
   /** The label that has the name of the queue. */
@@ -35,8 +39,16 @@ const rabbitMq = (prefix: string): Exporter => ({
       `${prefix}_channel_messages_acked_total`,
       `${prefix}_channel_messages_delivered_total`,
       `${prefix}_channel_get_total`,
+      `${prefix}_queue_messages_acked_total`,
+      // Only the standalone exporter has the label `durable`, and there this counts messages that are not finished.
+      `${prefix}_queue_messages_delivered_total{durable=""}`,
+      `${prefix}_queue_get_total`,
       `${prefix}_queue_messages_ack_total`,
+      `${prefix}_queue_messages_delivered_noack_total`,
+      `${prefix}_queue_messages_get_noack_total`,
     ],
+    stream: [`${prefix}_queue_info{queue_type=~".*stream.*"}`],
+    streamLag: [`${prefix}_stream_consumer_max_offset_lag`],
   },
 });
 
@@ -63,18 +75,19 @@ const EXPORTERS: readonly Exporter[] = [
       waiting: ['kafka_consumergroup_lag'],
       consumers: ['kafka_consumergroup_members'],
       done: ['kafka_consumergroup_current_offset'],
+      alive: ['kafka_brokers', 'kafka_consumergroup_members'],
     },
   },
 ];
 
 /** A metric, with all matchers that the queue needs. */
 interface Selected {
-  readonly role: QueueRole;
+  readonly role: Role;
   readonly selector: Selector;
   readonly matchers: readonly string[];
 }
 
-/** One way in which Prometheus may have a queue. Its first series shows that the queue exists. */
+/** One way in which Prometheus may have a queue. Its first series is the length. */
 export interface QueueForm extends Pick<Exporter, 'parts'> {
   readonly series: readonly Selected[];
 }
@@ -90,12 +103,19 @@ const matchersOf = ({
   ),
 ];
 
-const formOf = ({ parts, roles }: Exporter, labels: Labels): QueueForm => ({
-  parts,
-  series: QUEUE_ROLES.flatMap((role) =>
-    (roles[role] ?? []).map((selector) => ({ role, selector, matchers: matchersOf({ labels }) })),
-  ),
-});
+const formOf = ({ parts, roles }: Exporter, labels: Labels): QueueForm => {
+  // The members of a group belong to no topic.
+  const { topic: _, partition: __, ...ofGroup } = labels;
+  const labelsOf: Partial<Record<Role, Labels>> = { consumers: ofGroup, alive: {} };
+  const all = Object.entries(roles) as [Role, readonly Selector[]][];
+  return {
+    parts,
+    series: all.flatMap(([role, selectors]) => {
+      const matchers = matchersOf({ labels: labelsOf[role] ?? labels });
+      return selectors.map((selector) => ({ role, selector, matchers }));
+    }),
+  };
+};
 
 export const formsOf = ({ name, series, brokerNamespace }: WatchedQueue): readonly QueueForm[] => {
   if (series === undefined) return EXPORTERS.map((each) => formOf(each, { [each.name]: name }));

@@ -24,7 +24,7 @@ const seriesOf = (text: string): QueueSeries => ({
   ),
 });
 
-type Named = Pick<WatchedQueue, 'name' | 'series'>;
+type Named = Pick<WatchedQueue, 'name' | 'series' | 'advice' | 'problem'>;
 
 const measuredBy = (waiting: QueueSeries): Named => {
   const { namespace: _, ...labels } = waiting.labels;
@@ -98,6 +98,34 @@ const isLength = (trigger: unknown): boolean =>
   ) &&
   textAt(trigger, 'metadata', 'streamLength') === '';
 
+/** KEDA caps the lag of these at what would start one pod for each partition, or leaves partitions out of it. */
+const isCapped = (trigger: unknown): boolean => {
+  const isSet = (field: string) => /^(?:1|t|true)$/i.test(textAt(trigger, 'metadata', field));
+  const limits = [
+    'limitToPartitionsWithLag',
+    'ensureEvenDistributionOfPartitions',
+    'excludePersistentLag',
+  ];
+  const type = textAt(trigger, 'type');
+  return type.endsWith('kafka')
+    ? !isSet('allowIdleConsumers') || limits.some(isSet)
+    : type === 'azure-eventhub';
+};
+
+const NAME = /^[\w.:/{}-]{1,96}$/;
+
+/** Looks the consumer group of a capped trigger up in kafka_exporter. */
+const groupOf = (trigger: unknown, name: string): Named => {
+  const group = textAt(trigger, 'metadata', 'consumerGroup');
+  const advice = `KEDA's value is capped, so have Prometheus scrape the lag, as from kafka_exporter, and name it in the annotation ${QUEUE}`;
+  return textAt(trigger, 'type').endsWith('kafka') && NAME.test(group)
+    ? {
+        ...measuredBy({ metric: 'kafka_consumergroup_lag', labels: { consumergroup: group } }),
+        advice,
+      }
+    : { name, problem: advice };
+};
+
 const NAME_FIELDS = ['queueName', 'listName', 'topic', 'stream', 'subscriptionName'];
 
 /** Returns whether a ScaledObject of a workload's namespace scales that workload. */
@@ -110,20 +138,21 @@ export const scaledQueues = (scaledObject: unknown): readonly Named[] => {
   const owner = textAt(scaledObject, 'metadata', 'name');
   const triggers = listAt(scaledObject, 'spec', 'triggers');
   const names = triggers.map((each) =>
-    NAME_FIELDS.map((field) => textAt(each, 'metadata', field)).find((text) =>
-      /^[\w.:/{}-]{1,96}$/.test(text),
-    ),
+    NAME_FIELDS.map((field) => textAt(each, 'metadata', field)).find((text) => NAME.test(text)),
   );
-  return triggers
-    .flatMap((trigger, index) => {
-      if (!isLength(trigger)) return [];
-      // The label for the index of a trigger has been renamed, but the name of its metric has always begun with it.
-      const labels = { labels: { scaledObject: owner }, prefixes: { metric: `s${index}-` } };
-      const name = names.indexOf(names[index]) === index ? names[index] : undefined;
-      return {
-        name: name ?? `${owner}/${index}`,
-        series: { waiting: { metric: 'keda_scaler_metrics_value', ...labels } },
-      };
-    })
-    .slice(0, MAX.queues);
+  const isFallingBack = listAt(scaledObject, 'status', 'conditions').some(
+    (each) => textAt(each, 'type') === 'Fallback' && textAt(each, 'status') === 'True',
+  );
+  const problem = `KEDA cannot read a trigger of ScaledObject ${owner}, and exports its fallback instead of a length`;
+  const queues = triggers.flatMap((trigger, index) => {
+    if (!isLength(trigger)) return [];
+    const name = (names.indexOf(names[index]) === index && names[index]) || `${owner}/${index}`;
+    if (isCapped(trigger)) return groupOf(trigger, name);
+    // The label for the index of a trigger has been renamed, but the name of its metric has always begun with it.
+    const labels = { labels: { scaledObject: owner }, prefixes: { metric: `s${index}-` } };
+    const series = { waiting: { metric: 'keda_scaler_metrics_value', ...labels } };
+    return { name, series, ...(isFallingBack && { problem }) };
+  });
+  // Several triggers may name one consumer group.
+  return [...new Map(queues.map((each) => [each.name, each])).values()].slice(0, MAX.queues);
 };

@@ -50,6 +50,11 @@ const rabbit = (prefix: string, labels = {}): readonly Series[] => {
   ];
 };
 const OF_RABBIT = { waiting: 9, active: 4, consumers: 1, done: 11 };
+const withRabbit = (...more: readonly Series[]): readonly Series[] => [
+  ...rabbit('rabbitmq'),
+  ...more.map(([name, labels, value]): Series => [name, { queue: 'mail', ...labels }, value]),
+];
+const STREAM: Series = ['rabbitmq_queue_info', { queue_type: 'rabbit_stream_queue' }, 1];
 const bull = (pod: string): readonly Series[] =>
   Object.entries({ waiting: 5, prioritized: 2, delayed: 90, active: 1, paused: 0, failed: 3 }).map(
     ([state, value]) => ['bullmq_job_count', { queue: 'mail', state, pod }, value],
@@ -80,6 +85,28 @@ it.each([
     { waiting: 7, active: 1, paused: 1, done: 3 },
   ],
   ['mail', kafka, { waiting: 12, done: 100 }],
+  [
+    'kafka_consumergroup_lag{consumergroup="mail",topic="a"}',
+    [...kafka, ['kafka_consumergroup_members', { consumergroup: 'mail' }, 2] as const],
+    { waiting: 12, done: 100, consumers: 2 },
+  ],
+  ...[
+    'queue_messages_acked_total',
+    'queue_messages_delivered_total',
+    'queue_get_total',
+    'queue_messages_delivered_noack_total',
+    'queue_messages_get_noack_total',
+  ].map((counter): [string, readonly Series[], object] => [
+    'mail',
+    withRabbit([`rabbitmq_${counter}`, {}, 7]),
+    { ...OF_RABBIT, done: 18 },
+  ]),
+  [
+    'mail',
+    withRabbit(['rabbitmq_queue_messages_delivered_total', { durable: 'true' }, 7]),
+    OF_RABBIT,
+  ],
+  ['mail', withRabbit(STREAM, ['rabbitmq_stream_consumer_max_offset_lag', {}, 2]), { waiting: 2 }],
   ['redis_key_size{key="bull:{a,b}:wait"}', keys, { waiting: 7 }],
   [
     'redis_key_size{key="bull:{a,b}:wait"}, active=redis_key_size{key="bull:active"}',
@@ -87,7 +114,36 @@ it.each([
     { waiting: 7, active: 1 },
   ],
 ])('reads %s, case %#', async (text, series, values) => {
-  expect(await read(named(text), series)).toEqual([{ ...values, atMs: NOW_MS - 5_000 }]);
+  const scrapes = (await read(named(text), series)).map(({ parts: _, ...totals }) => totals);
+  expect(scrapes).toEqual([{ ...values, atMs: NOW_MS - 5_000 }]);
+});
+
+it('takes what a stream retains for no length', async () => {
+  expect(await read(named('mail'), withRabbit(STREAM))).toEqual([]);
+});
+
+it('reads a bounded number of partitions, and the longest of each topic among them', async () => {
+  const lags = (topic: string, count: number, least: number) =>
+    Array.from({ length: count }, (_, at) =>
+      ['lag', 'current_offset'].map(
+        (name): Series => [
+          `kafka_consumergroup_${name}`,
+          { consumergroup: 'mail', topic, partition: `${at}` },
+          least + at,
+        ],
+      ),
+    ).flat();
+  const [scrape] = await read(named('mail'), [
+    ...lags('left', 1_500, 1e6),
+    ...lags('read', 1_500, 0),
+  ]);
+  expect(scrape?.parts?.length).toBeLessThan(300);
+  expect(scrape?.parts).toContainEqual({
+    topic: 'read',
+    partition: '1499',
+    waiting: 1499,
+    done: 1499,
+  });
 });
 
 it.each([
@@ -185,4 +241,38 @@ it('reads those triggers of a ScaledObject that measure a length', async () => {
     [{ name: 'mail' }],
     [{ waiting: 2 }],
   ]);
+});
+
+describe('a value of KEDA that is no length', () => {
+  const lengthsOf = async (triggers: readonly object[], status = {}) => {
+    const queues = scaledQueues({ metadata: { name: 'scaler' }, spec: { triggers }, status });
+    const scrapes = await read(
+      queues.map((each) => ({ consumer: refIn('shop'), ...each })),
+      [['keda_scaler_metrics_value', { scaledObject: 'scaler', metric: 's0-x' }, 30], ...kafka],
+    );
+    return scrapes.map(({ waiting }) => waiting);
+  };
+  const ofKafka = (more = {}, type = 'kafka') => ({
+    type,
+    metadata: { consumerGroup: 'mail', topic: 'a', ...more },
+  });
+  const UNCAPPED = { allowIdleConsumers: 'true' };
+
+  it.each([
+    [[ofKafka()], [12]],
+    [[ofKafka({}, 'apache-kafka'), ofKafka({ topic: 'b' })], [12]],
+    [[ofKafka(UNCAPPED)], [30]],
+    [[ofKafka({ ...UNCAPPED, excludePersistentLag: 'true' })], [12]],
+    [[ofKafka({ consumerGroup: 'unexported' })], []],
+    [[ofKafka({ consumerGroup: undefined, consumerGroupFromEnv: 'GROUP' })], []],
+    [[ofKafka({}, 'azure-eventhub')], []],
+  ])('gives way to the lag of the group, or to nothing, case %#', async (triggers, lengths) => {
+    expect(await lengthsOf(triggers)).toEqual(lengths);
+  });
+
+  it('is not read during a fallback', async () => {
+    const during = (status: string) =>
+      lengthsOf([{ type: 'rabbitmq' }], { conditions: [{ type: 'Fallback', status }] });
+    expect([await during('True'), await during('False')]).toEqual([[], [30]]);
+  });
 });

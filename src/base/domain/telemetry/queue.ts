@@ -8,8 +8,10 @@ export const BACKLOG = 'Backlog';
 
 /** The classifications of that detector. */
 export const BACKLOG_CLASSES = {
-  /** The broker shows that the consumer takes no message, and holds none. */
+  /** The broker has no consumer for the queue. */
   idle: 'idle-consumer',
+  /** A partition or a topic stands still, while the consumer goes on with others. */
+  stuck: 'stuck-partition',
   /** The queue does not shrink, and its metrics do not say what the consumer does. */
   stalled: 'stalled-consumer',
   /** The consumer holds messages, and is not seen to finish any. */
@@ -40,16 +42,30 @@ export interface WatchedQueue {
   readonly series?: { readonly waiting: QueueSeries } & Partial<Record<QueueRole, QueueSeries>>;
   /** The namespace of a broker that has allowed the consumer to read its queues. */
   readonly brokerNamespace?: string;
+  /** What to do if Prometheus lacks it. */
+  readonly advice?: string;
   /** Why it is not read. */
   readonly problem?: string;
 }
 
 export const queueKey = ({ consumer, name }: WatchedQueue): string => `${consumer.uid} ${name}`;
 
+/** A topic, one of its partitions, or without either a whole queue. */
+export interface QueuePart {
+  readonly topic?: string | undefined;
+  readonly partition?: string | undefined;
+  readonly waiting: number;
+  readonly done?: number | undefined;
+}
+
 /** One scrape. A missing value is not exported. */
 export interface QueueScrape extends Partial<Record<QueueRole, number>> {
   readonly atMs: UnixMs;
   readonly waiting: number;
+  /** The topics and the partitions with the most waiting messages. Missing: the queue is its only part. */
+  readonly parts?: readonly QueuePart[];
+  /** The exporter lives, and no longer reports the length of this consumer group. */
+  readonly isGone?: true;
 }
 
 /** The result of polling one queue, by its {@link queueKey}. `isAbsent`: Prometheus has answered, and lacks it. */

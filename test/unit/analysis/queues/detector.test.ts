@@ -41,7 +41,8 @@ const deaf: Course = (s) => ({ waiting: s / 2, active: 0, consumers: 0 });
 describe.each([15, 30, 60])('scraped every %i s', (scrapeS) => {
   it.each<readonly [string, Course]>([
     ['idle-consumer', deaf],
-    ['idle-consumer', (s) => ({ waiting: s / 2, active: 0, paused: 0, done: 100 })],
+    ['stalled-consumer', (s) => ({ waiting: s / 2, active: 0, paused: 0, done: 100 })],
+    ['stalled-consumer', (s) => ({ waiting: s / 2, active: 0, consumers: 1 })],
     ['busy-consumer', (s) => ({ waiting: s / 2, active: 4, consumers: 1, done: 8 })],
     ['stalled-consumer', (s) => ({ waiting: s / 2, consumers: 2, done: 8 })],
     ['stalled-consumer', (s) => ({ waiting: s / 2 })],
@@ -64,6 +65,7 @@ it.each<readonly [string, Course]>([
   ['a dead broker', () => null],
   ['a broker that keeps crashing', (s) => (s % 90 === 0 ? null : deaf(s))],
   ['an exporter that repeats its last value', () => ({ waiting: 40 })],
+  ["KEDA's fallback", (s) => ({ waiting: s < 120 ? 3 : 100 })],
   ['a burst that is being drained', (s) => ({ waiting: 9_000 - s })],
   ['a full queue that moves', (s) => ({ waiting: 300, active: 0, done: s })],
 ])('does not fire for %s', (_, course) => {
@@ -84,7 +86,7 @@ it('never fires while a consumer has room to spare, whatever the arrivals', () =
 
 it('finds a few messages that an idle consumer leaves, after five minutes', () => {
   const consumer = new Consumer();
-  const resting: Course = () => ({ waiting: 2, active: 0 });
+  const resting: Course = () => ({ waiting: 2, active: 0, consumers: 0 });
   expect([consumer.play(270, resting), consumer.play(90, resting)]).toEqual([
     [],
     ['idle-consumer'],
@@ -105,13 +107,28 @@ it.each<readonly [string, Course]>([
 });
 
 it('learns the schedule of a consumer that works in batches, or is told it by allowedWait', () => {
-  const batches: Course = (s) => ({ waiting: s % 300, active: 0 });
+  const batches: Course = (s) => ({ waiting: s % 300, active: 0, consumers: 0 });
   const consumer = new Consumer();
   expect([consumer.play(600, batches), consumer.play(900, batches)]).toEqual([
     ['idle-consumer'],
     [],
   ]);
   expect(new Consumer(30, { allowedWait: '6m' }).play(600, batches)).toEqual([]);
+});
+
+it('waits for a rate limit only if the consumer has just had more work than usual', () => {
+  const stopsAfter = (jobs: number) => {
+    const consumer = new Consumer();
+    consumer.play(600, (s) => ({ waiting: 0, active: 0, done: s / 5 }));
+    const stands =
+      (fromS: number): Course =>
+      (s) => ({ waiting: fromS + s, active: 0, done: 120 + jobs });
+    return [consumer.play(840, stands(0)), consumer.play(120, stands(840))];
+  };
+  expect([stopsAfter(60), stopsAfter(6)]).toEqual([
+    [[], ['stalled-consumer']],
+    [['stalled-consumer'], ['stalled-consumer']],
+  ]);
 });
 
 it('gives a new pod time to connect, and has no evidence without a queue', () => {

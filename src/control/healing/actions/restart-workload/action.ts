@@ -114,7 +114,7 @@ const consumerDoubt = (evidence: ActionFacts['evidence']): string => {
   const paused = 'a consumer that someone has paused on purpose looks the same';
   return evidence?.measures[IDLE_CONSUMER]
     ? paused
-    : `only its log or its CPU time shows that, and ${paused}, as may one that waits in a long job`;
+    : `its broker does not show that it is gone, and ${paused}, as may one that waits in a long job or for a rate limit`;
 };
 
 const downtimeText = (facts: ActionFacts): string | null =>

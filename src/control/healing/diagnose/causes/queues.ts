@@ -21,6 +21,12 @@ const STATES = {
     doubt: 'a consumer that someone has stopped on purpose looks the same',
     step: 'check that nobody has paused it and that no job is running in it, and restart it',
   },
+  Stuck: {
+    kind: 'Silent',
+    text: 'it has stopped reading some partitions of its queue, and goes on with the others',
+    doubt: 'a long job, or a message that always fails, looks the same',
+    step: 'restart it. If the partition then stops at the same offset, the message there is the cause',
+  },
   Paused: {
     kind: 'Silent',
     text: 'it has logged that it pauses or leaves its queue',
@@ -56,6 +62,7 @@ const stateOf = ({ classification }: Evidence, clue: WorkerClue | undefined, lea
   if (clue?.state === 'Paused' || clue?.hasLeftQueue) return 'Paused';
   // A job may have been acknowledged before it began, so a consumer can be busy and hold no message.
   if (clue?.state === 'Busy' || (cpu && cpu.isBusy !== false)) return 'Busy';
+  if (classification === BACKLOG_CLASSES.stuck) return 'Stuck';
   if (classification === BACKLOG_CLASSES.busy) {
     // A frozen process keeps its messages until the broker gives it up.
     const isFrozen = cpu?.stopped.length === livingPods(leads.around, leads.client.uid).length;
@@ -70,7 +77,10 @@ const stateOf = ({ classification }: Evidence, clue: WorkerClue | undefined, lea
 const hasOtherCause = ({ errors, backends, clues }: Leads, state: Consumer['state']): boolean =>
   errors.some(
     ({ continues, classes }) =>
-      continues && classes.some((each) => state !== 'Stopped' || errorHas(each, 'isOutsideOfPods')),
+      continues &&
+      classes.some(
+        (each) => !['Stopped', 'Stuck'].includes(state) || errorHas(each, 'isOutsideOfPods'),
+      ),
   ) ||
   backends.some(
     ({ state: pods, sources, server }) =>

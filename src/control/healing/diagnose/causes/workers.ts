@@ -88,7 +88,7 @@ export const workerStalled: FollowLead = (leads) => {
 /** Returns the worker that a decision names as the cause, if it does. */
 export const blamedWorker = (decision: Decision | undefined): StalledWorker | undefined => {
   const { clue, state = 'Unclear' } = blamedConsumer(decision) ?? {};
-  if (clue && state !== 'Unclear') return { clue, stall: state };
+  if (clue && state !== 'Unclear') return { clue, stall: state === 'Stuck' ? 'Stopped' : state };
   return decision?.check === 'WorkerStalled' && decision.leads
     ? stalledWorkerOf(decision.leads)
     : undefined;

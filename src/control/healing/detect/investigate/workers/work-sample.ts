@@ -44,7 +44,8 @@ const VARIES =
 const IDS =
   /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|\b[\da-f]{16,40}\b|(?<=\b(?:job|task)(?:[ _-]?id)?["']?[ =:#]{1,3}["']?)\d+\b/gi;
 const WARNING = /\bWARN(?:ING)?\b|level["']?[=:] ?["']?warn/;
-const PAUSE = /\b(?:paused|pausing|quieting|no longer accepting new work)\b(?!["']?[=:] ?false)/i;
+const PAUSE =
+  /\b(?:paused|pausing|quieting|rate[ -]limited|no longer accepting new work)\b(?!["']?[=:] ?false)/i;
 const RESUME = /\b(?:resum(?:ed|ing)|unpaus(?:ed|ing))\b/i;
 const LEAVE = /\b(?:cancell?ing|unsubscrib(?:ed|ing) from) (?:queue|topic)\b/i;
 const JOIN = /\b(?:started consuming|subscrib(?:ed|ing) to)\b/i;
