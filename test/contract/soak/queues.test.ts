@@ -61,3 +61,19 @@ it.each([
   ]);
   expect(status.impactLevels.at(-1).level).toBe('Degraded');
 });
+
+it.each([
+  ['stuck-partition', 300],
+  ['vanished-group', 520],
+])('heals a consumer group with one approval: %s', async (variant, forS) => {
+  const { status, actions } = await run(variant, 'kafka', forS);
+  expect(actions).toMatchObject([{ spec: { mode: 'Approve', trial: { measure: 'Backlog' } } }]);
+  expect(status.harm.recoveredAt).toBeDefined();
+});
+
+it.each([
+  ['left-topic', 'kafka'],
+  ['rate-limit', 'bullmq'],
+] as const)('opens no Incident: %s', async (variant, queue) => {
+  expect(await run(variant, queue, 240)).toEqual({ status: undefined, actions: [] });
+});

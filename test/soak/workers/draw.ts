@@ -5,7 +5,7 @@ import { backendEpisode } from '../backends/draw.ts';
 import { Dice } from '../dice.ts';
 import { operation } from '../edge/events.ts';
 import { type Episode, QUEUE_EXPORTERS, type Service } from '../episode.ts';
-import { quietWorker, sharedRelease, stuckWorker } from './events.ts';
+import { QUEUE_OF_TROUBLE, quietWorker, sharedRelease, stuckWorker } from './events.ts';
 
 const [APP, WORKER, STORE] = ['web', 'worker', 'db'];
 /** Long enough for the restart of the store to open an Incident. */
@@ -36,7 +36,7 @@ export const drawWorkers = (seed: number, variant?: string): Episode => {
   const choice = OF_WORKER.find((each) => each[1] === variant) ?? choiceOf(seed);
   const dice = new Dice(seedOf(`workers ${seed}`));
   const isStuck = ['deaf', 'one-queue'].includes(choice[1]);
-  const queue = variant ? undefined : queueOf(seed);
+  const queue = QUEUE_OF_TROUBLE[choice[1]] ?? (variant ? undefined : queueOf(seed));
   const base = backendEpisode(seed, choice);
   const drawn = base.services.find(({ name }) => name === APP)!;
   const application: Service = {

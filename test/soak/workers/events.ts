@@ -2,7 +2,7 @@
 /** Faults of an application with a worker. The log lines are those of Celery. */
 import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import { type Cause, faultKind } from '../edge/events.ts';
-import type { Event, Service } from '../episode.ts';
+import type { Event, QueueExporter, Service } from '../episode.ts';
 import { rolloutRestart } from '../events/releases.ts';
 import { deployerOf, templateOf } from '../world/manifests.ts';
 import type { Pod, Program, World } from '../world/world.ts';
@@ -118,16 +118,17 @@ const turnsDeaf: Cause = (world, event) => {
   return { cures: ['restartWorkload', 'restart'], isPresent: () => pods().some(isIn) };
 };
 
+const deployWorker = (world: World, service: string, program: Partial<Program> = {}): void => {
+  const live = world.live(service);
+  const template = templateOf(live.spec, ++live.version);
+  world.define(template, { startS: live.spec.startS, ...program });
+  world.cluster.edit(service, { template }, deployerOf(live.spec));
+};
+
 /** Only the worker gets a new image, which starts and takes no tasks. */
 const deploysDeafImage: Cause = (world, { service, atS, forS }) => {
-  const deploy = (program: Partial<Program>) => {
-    const live = world.live(service);
-    const template = templateOf(live.spec, ++live.version);
-    world.define(template, { startS: live.spec.startS, ...program });
-    world.cluster.edit(service, { template }, deployerOf(live.spec));
-  };
-  deploy({ isBad: true });
-  world.at(atS + forS, () => deploy({}));
+  deployWorker(world, service, { isBad: true });
+  world.at(atS + forS, () => deployWorker(world, service));
   return {
     changed: 'Deployment',
     cures: ['rollback', 'revert'],
@@ -140,11 +141,21 @@ export const stuckWorker = faultKind('stuck-worker', 1, {
   deaf: turnsDeaf,
   'one-queue': turnsDeaf,
   'deaf-image': deploysDeafImage,
+  'stuck-partition': turnsDeaf,
+  'vanished-group': turnsDeaf,
 });
 
 const lasts: Cause = (world, event) => {
   const defect = troubleOf(event, () => true);
   world.during(world.live(event.service).defects, defect, event.forS);
+  return { cures: [], isPresent: () => true };
+};
+
+/** A sound release reads another topic. The old one still gets messages. */
+const leavesTopic: Cause = (world, event) => {
+  const old = [...world.cluster.podsOf(event.service)];
+  world.live(event.service).defects.add(troubleOf(event, (pod) => !old.includes(pod)));
+  deployWorker(world, event.service);
   return { cures: [], isPresent: () => true };
 };
 
@@ -156,4 +167,26 @@ export const quietWorker = faultKind('quiet-worker', 1, {
   'empty-queue': lasts,
   'failing-producer': lasts,
   'dead-broker': lasts,
+  'left-topic': leavesTopic,
+  burst: lasts,
+  stream: lasts,
+  'auto-ack': lasts,
+  'rate-limit': lasts,
 });
+
+/** The troubles that only one kind of queue has. */
+export const QUEUE_OF_TROUBLE: Readonly<Record<string, QueueExporter>> = {
+  'stuck-partition': 'kafka',
+  'vanished-group': 'kafka',
+  'left-topic': 'kafka',
+  burst: 'kafka',
+  stream: 'rabbitmq',
+  'auto-ack': 'rabbitmq',
+  'rate-limit': 'bullmq',
+};
+
+/** Returns whether a pod finishes tasks at its full speed. A rate limit lets it do so for 25 s in five minutes. */
+export const works = ({ nowS, episode }: World, trouble: string | undefined): boolean =>
+  trouble === 'rate-limit'
+    ? (nowS - episode.events[0]!.atS) % 300 < 25
+    : [undefined, 'stuck-partition', 'left-topic', 'burst', 'stream'].includes(trouble);

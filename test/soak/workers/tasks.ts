@@ -5,7 +5,7 @@ import { oncePer } from '../../../src/base/domain/runtime/once-per.ts';
 import { seedOf } from '../../../src/theory/series/random.ts';
 import { Dice } from '../dice.ts';
 import type { Pod, World } from '../world/world.ts';
-import { lacksWorker, troubleIn, workerOf } from './events.ts';
+import { lacksWorker, troubleIn, workerOf, works } from './events.ts';
 
 /** These shares of the requests submit a task, and fetch what one has made. */
 const SHARE = { submits: 0.3, fetches: 0.4 } as const;
@@ -53,6 +53,7 @@ const linesIn = (trouble: string | undefined, nowS: number, forS: number, isTurn
   const due = isTurn ? [EXPORT, NOTIFY][nowS % EVERY_S] : undefined;
   switch (trouble) {
     case undefined:
+    case 'auto-ack':
       return due ? whole(due, nowS) : [];
     case 'one-queue':
       return due === NOTIFY ? whole(due, nowS) : [];
@@ -82,7 +83,8 @@ export const taskLines = (world: World, pod: Pod): readonly string[] => {
   const isTurn = pods[Math.floor(nowS / EVERY_S) % pods.length] === pod;
   const forS = nowS - (episode.events[0]?.atS ?? 0);
   const time = new Date(clock.wallMs()).toISOString().replace('T', ' ').replace('.', ',');
-  return linesIn(troubleIn(world, pod), nowS, forS, isTurn).map(
+  const trouble = troubleIn(world, pod);
+  return linesIn(works(world, trouble) ? undefined : trouble, nowS, forS, isTurn).map(
     (line) => `[${time.slice(0, -1)}: ${line}`,
   );
 };
