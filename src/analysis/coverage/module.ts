@@ -54,7 +54,9 @@ export const coverage: Module = {
         .map(({ ref }) => use(WindowStore).gauges(ref.pod.uid, ref.container));
       return (
         gauges.some(({ size }) => size > 0) &&
-        !gauges.some((each) => each.has('container.memory.rss'))
+        !gauges.some(
+          (each) => each.has('container.memory.rss') || each.has('container.memory.unreclaimable'),
+        )
       );
     };
     return {

@@ -6,6 +6,7 @@ import type { GaugeQuantity } from '../../base/domain/telemetry/telemetry.ts';
 import { humanDuration } from '../../base/domain/text/duration.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
+import { chooseMemorySource } from '../windows/memory-source.ts';
 import { type Bursts, findBursts } from './bursts.ts';
 import type { ContainerSnapshot } from './evaluation.ts';
 import { evidenceOfPace, PACE_POINTS } from './pace.ts';
@@ -26,8 +27,10 @@ const windowsOf = ({ fine, coarse }: ContainerSnapshot, quantity: GaugeQuantity)
   [fine, ...coarse].flatMap((view) => view.gauge(quantity)?.buckets ?? []);
 
 const isPageCache = (subject: ContainerSnapshot, { fromMs, meanBytesPerMs }: Bursts): boolean => {
-  if ((subject.source?.resident ?? null) === null) return false;
-  const windows = windowsOf(subject, 'container.memory.rss');
+  if (!subject.source?.resident) return false;
+  const windows = [subject.fine, ...subject.coarse].flatMap(
+    (view) => chooseMemorySource(view, subject.nowMs)?.resident?.buckets ?? [],
+  );
   const resident = windows.find(({ startMs }) => startMs <= fromMs) ?? windows.at(-1);
   const growth = { fromMs, bytesPerMs: meanBytesPerMs };
   return resident !== undefined && growsOnlyAsPageCache(resident, growth, PACE_POINTS);

@@ -38,22 +38,18 @@ export interface RunMemory extends MemorySource {
   readonly nowMs: UnixMs;
 }
 
-/** The gauge that leaves out page cache; `null` if there is none. A process also counts the files that it has mapped. */
-export const residentOf = ({ quantity, gauge, resident }: MemorySource): GaugeView | null =>
-  quantity === 'container.memory.rss' ? gauge : resident;
-
 /**
  * How much of the template's limit a container is known to need. Page cache fills any room that is given, so with room
  * only resident memory shows that.
  */
 export const shareOfLimit = (memory: MemorySource, facts: ContainerFacts, limitBytes: number) =>
-  ((facts.originalLimitBytes ? residentOf(memory) : memory.gauge)?.newestValue ?? 0) / limitBytes;
+  ((facts.originalLimitBytes ? memory.resident : memory.gauge)?.newestValue ?? 0) / limitBytes;
 
 /** Continues the growth of `bytesPerMs` from the newest sample to the limit. */
 export const paceAt = (memory: RunMemory, bytesPerMs: number): Pace => {
   const { gauge, limitBytes, startedAtMs, nowMs } = memory;
   // The kernel reclaims page cache before it kills.
-  const { newestValue, newestSampleMs } = residentOf(memory) ?? gauge;
+  const { newestValue, newestSampleMs } = memory.resident ?? gauge;
   return {
     bytesPerMs,
     fromMs: Math.max(startedAtMs, samplesSince(gauge.buckets, startedAtMs).x[0] ?? nowMs),
@@ -78,14 +74,14 @@ const riseOf = ({ buckets, newestValue }: GaugeView, memory: RunMemory): number 
 
 /**
  * Returns the rate of a rise for which the container needs room; `null` if it needs none. Page cache fills any limit,
- * so where the resident memory is known, that must be what rises.
+ * so it must be resident memory that rises, or memory that may be.
  */
 export const riseToLimit = (memory: RunMemory, asks: boolean): number | null => {
-  const { gauge, limitBytes } = memory;
-  const own = residentOf(memory) ?? gauge;
-  const bytesPerMs = own.newestValue < LEAST_SHARE * limitBytes ? null : riseOf(own, memory);
+  const { gauge, resident, omits, limitBytes } = memory;
+  const rateOf = (own: GaugeView) =>
+    own.newestValue < LEAST_SHARE * limitBytes ? null : riseOf(own, memory);
+  const bytesPerMs = rateOf(resident ?? gauge) ?? (omits === 'Unknown' ? rateOf(gauge) : null);
   if (bytesPerMs === null) return null;
-  // The working set decides the level, because shared memory cannot be reclaimed and is not counted as resident.
   if (gauge.newestValue > NEAR_SHARE * limitBytes) return bytesPerMs;
   const nearMs = NEAR_KILL.samples * (gauge.sampleIntervalMs || USUAL_INTERVAL_MS) + NEAR_KILL.ms;
   return paceAt(memory, bytesPerMs).leftMs < nearMs + (asks ? APPROVAL_MS : 0) ? bytesPerMs : null;
@@ -93,7 +89,7 @@ export const riseToLimit = (memory: RunMemory, asks: boolean): number | null => 
 
 /** Returns the rate of the last minutes in bytes per ms, or 0 if it may be noise, and the lowest sample of the run. */
 export const recentGrowth = (memory: RunMemory) => {
-  const { buckets, newestValue } = residentOf(memory) ?? memory.gauge;
+  const { buckets, newestValue } = memory.resident ?? memory.gauge;
   const { x, y } = samplesSince(buckets, memory.startedAtMs);
   const lowestBytes = Math.min(newestValue, ...y);
   const from = x.findIndex((timeMs) => timeMs >= memory.nowMs - GROWTH_MS);

@@ -33,7 +33,6 @@ import {
   paceAt,
   type RunMemory,
   recentGrowth,
-  residentOf,
   riseToLimit,
 } from './near-limit.ts';
 import { evidenceOfPace } from './pace.ts';
@@ -238,7 +237,7 @@ const beyondPageCache = ({ run, memory, known }: Step): Evidence => {
 
 const withRoom = (step: Step, originalLimitBytes: number): Evidence => {
   const { run, memory } = step;
-  const resident = residentOf(memory);
+  const resident = memory.resident;
   // A process that started under the raised limit may pass the original one while it is healthy.
   const canProve = resident !== null && !step.facts.startedWithRoom;
   const known = canProve ? beyondPageCache(step) : step.known;

@@ -4,7 +4,7 @@
  * bounded, and what is dropped is counted by reason.
  */
 
-import { containerKey } from '../../base/domain/cluster/entity.ts';
+import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import type { IdentityClaim } from '../../base/domain/telemetry/identity-claim.ts';
 import {
@@ -61,7 +61,17 @@ export interface StoreCounters {
   readonly reservedBytes: number;
 }
 
-type Admission = { readonly key: string; readonly window: ContainerWindow } | DropReason;
+type Admission =
+  | { readonly key: string; readonly window: ContainerWindow; readonly facts: ContainerFacts }
+  | DropReason;
+
+const [RSS, UNRECLAIMABLE] = ['container.memory.rss', 'container.memory.unreclaimable'] as const;
+
+/** One gauge of resident memory is enough. A database's shared buffers are no leak, so there it is RSS. */
+const isRedundant = (point: GaugePoint, window: ContainerWindow, facts: ContainerFacts): boolean =>
+  point.quantity === RSS
+    ? point.timeMs - (window.gauge(UNRECLAIMABLE)?.newestSampleMs ?? -Infinity) <= SILENCE_MS
+    : point.quantity === UNRECLAIMABLE && facts.sharedMemory === 'Buffers';
 
 const isSame = (a: WindowSpecs, b: WindowSpecs): boolean => {
   if (a.size !== b.size) return false;
@@ -211,8 +221,10 @@ export class WindowStore {
     if (!(point.value >= 0 && point.value < Number.POSITIVE_INFINITY)) return 'invalid';
     const admission = this.#admit(point.claim, point.timeMs, identify, nowMs);
     if (typeof admission === 'string') return admission;
-    const { key, window } = admission;
+    const { key, window, facts } = admission;
     if (!window.takeToken(this.#limits.rate, nowMs)) return 'rate';
+    if (isRedundant(point, window, facts)) return 'accepted';
+    if (point.quantity === UNRECLAIMABLE) this.#quota.add(key, -window.dropGauge(RSS));
     let series = window.gauge(point.quantity);
     const isCurrent = series === undefined || nowMs - point.timeMs <= SILENCE_MS;
     if (isCurrent && point.quantity !== RESOURCE_METRICS) {
@@ -238,7 +250,7 @@ export class WindowStore {
     if (timeMs < nowMs - retentionMs(specs)) return 'late';
     const { key, facts } = identity;
     const window = this.windowOf(key, facts.ref.pod.namespace, nowMs);
-    return window === null ? 'capacity' : { key, window };
+    return window === null ? 'capacity' : { key, window, facts };
   }
 
   /** Caches the last lookup, because the rows of one resource share their claim object. */

@@ -200,6 +200,11 @@ export const queryOf = (
       return asPart(part, by('max', labels, all(selector)));
     return asPart(part, by('sum', labels, withoutCopies(source, all(selector))));
   });
+  if ('derived' in source && source.derived) {
+    const { name, plus, minus } = source.derived;
+    const terms = (each: readonly Selector[]) => each.map((one) => by('max', target, all(one)));
+    parts.push(asPart(name, [terms(plus).join('+'), ...terms(minus)].join('-')));
+  }
   if (join) parts.push(asPart(INFO, `group by(${join.on},${APART},pod)(${all(join.info)})`));
   const [first = ''] = Object.values(source.series);
   const times = leadingSeries(source)

@@ -36,6 +36,8 @@ interface Common {
 interface Values extends Common {
   readonly kind: 'levels' | 'counters';
   readonly series: Readonly<Record<string, Selector>>;
+  /** A further level, which a target has only if it has all of these series. */
+  readonly derived?: { readonly name: string } & Record<'plus' | 'minus', readonly Selector[]>;
   /** An info metric that adds the pod to series that lack it, and the labels that both have. */
   readonly join?: { readonly info: string; readonly on: readonly string[] };
 }

@@ -160,6 +160,15 @@ export const SOURCES: readonly Source[] = [
       'container.memory.working_set': 'container_memory_working_set_bytes',
       'container.memory.rss': 'container_memory_rss',
     },
+    // cAdvisor has no series for shared memory. The kernel counts it as cache, but keeps it off both lists of files.
+    derived: {
+      name: 'container.memory.unreclaimable',
+      plus: ['container_memory_rss', 'container_memory_cache'],
+      minus: [
+        'container_memory_total_active_file_bytes',
+        'container_memory_total_inactive_file_bytes',
+      ],
+    },
   },
   {
     id: 'jvm-heap',

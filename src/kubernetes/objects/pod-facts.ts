@@ -10,7 +10,6 @@ import type {
 } from '../../base/domain/actions/healing.ts';
 import { isNotReadyYet } from '../../base/domain/actions/healing.ts';
 import type { PodTrouble } from '../../base/domain/cluster/entity.ts';
-import type { HeapCeiling } from '../../base/domain/cluster/heap-ceiling.ts';
 import { DO_NOT_DISRUPT } from '../../base/domain/cluster/marks.ts';
 import {
   isOnEachNode,
@@ -40,6 +39,7 @@ import {
   startupMsOf,
 } from './pod-trouble.ts';
 import { at, countAt, listAt, textAt, textsAt, timeAt } from './raw-json.ts';
+import { sharedMemoryOf } from './shared-memory.ts';
 
 /** A pod with the moment since which it is Ready without a break; `null`: it is not Ready. */
 export interface ObservedPod {
@@ -156,13 +156,13 @@ export const failingInits = (raw: unknown) =>
     'initContainerStatuses',
   ).filter(({ status }) => isFailingInit(status));
 
-/** Reads the heap ceiling of one of a pod's containers, as a member of its facts or of its trimmed form. */
-export const ceilingIn = (raw: unknown, container: unknown): { heapCeiling?: HeapCeiling } => {
+/** Reads how one of a pod's containers uses memory, as members of its facts or of its trimmed form. */
+export const memoryUseIn = (raw: unknown, container: unknown) => {
   const spec = at(raw, 'spec');
   const limitBytes = limitOf('memory', container, null) ?? limitOf('memory', spec, null);
   const heapCeiling =
     annotatedCeiling(raw, limitBytes) ?? heapCeilingOf(container, spec, limitBytes);
-  return heapCeiling === null ? {} : { heapCeiling };
+  return { ...(heapCeiling && { heapCeiling }), ...sharedMemoryOf(container, spec) };
 };
 
 const containers = (raw: unknown): PodFacts['containers'] => {
@@ -180,7 +180,7 @@ const containers = (raw: unknown): PodFacts['containers'] => {
       memoryLimitBytes: inits.some((each) => each.spec === spec)
         ? null
         : limit('memory', spec, status),
-      ...ceilingIn(raw, spec),
+      ...memoryUseIn(raw, spec),
       ...cpuOf(limit('cpu', spec, status)),
       lastTermination: lastTermination(status),
     }));

@@ -22,13 +22,13 @@ import { localDataOf } from './local-data.ts';
 import { messageOf } from './message.ts';
 import { nodeTermsOf, ownTolerations } from './placement.ts';
 import {
-  ceilingIn,
   controllerOf,
   failingInits,
   isResizeObstacle,
   isSharedVolume,
   isSidecar,
   isWritableClaim,
+  memoryUseIn,
   runsToCompletion,
 } from './pod-facts.ts';
 import { imagesOf } from './pod-images.ts';
@@ -116,7 +116,7 @@ const trimmedContainer = (raw: object, container: unknown): Fields => {
   return {
     ...pick(container, 'name', 'restartPolicy'),
     ...limitsOf(container),
-    ...ceilingIn(raw, container),
+    ...memoryUseIn(raw, container),
     ...probesOf(container),
     ...(ports.length === 0 ? {} : { ports }),
   };

@@ -22,6 +22,7 @@ export const containerFacts = ({ pod, owner }: KnownPod): readonly ContainerFact
     templateHash: pod.facts.templateHash,
     memoryLimitBytes: container.memoryLimitBytes,
     ...(container.heapCeiling !== undefined && { heapCeiling: container.heapCeiling }),
+    ...(container.sharedMemory && { sharedMemory: container.sharedMemory }),
     ...(container.cpuLimitCores !== undefined && { cpuLimitCores: container.cpuLimitCores }),
     restartCount: container.restartCount,
     startedAtMs: container.startedAtMs,

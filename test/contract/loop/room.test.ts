@@ -96,9 +96,21 @@ describe('page cache', () => {
   const filling = { shareAt: () => 0.3, cacheShareAt: (ageS: number) => ageS / 400 };
 
   it('gets no room where resident memory is known', async () => {
-    const { stage, until } = await open(filling);
+    const samples = (rss: number, cache: number) => ({
+      working_set: rss + cache,
+      rss,
+      unreclaimable: rss,
+    });
+    const { stage, until } = await open({ ...filling, samples });
     await until(900);
     expect(stage.records).toEqual([]);
+  });
+
+  it('gets room, and no request, where it may be shared memory', async () => {
+    const { stage, until, phases } = await open(filling);
+    expect(await until(1_500)).toEqual({ evictions: 0, kills: 0, requests: 0 });
+    expect(phases('resize')).toEqual(['Succeeded']);
+    expect(stage.incident).toMatchObject({ state: 'Resolved', reason: 'LeveledOff' });
   });
 
   it('is no proof', async () => {
@@ -108,6 +120,44 @@ describe('page cache', () => {
     });
     expect(await until(1_500)).toMatchObject({ evictions: 0, kills: 0 });
     expect(phases('resize')).toEqual(['Succeeded']);
+  });
+});
+
+describe('shared memory', () => {
+  const withContainer =
+    (fields: Json, volumes: Json[] = []) =>
+    ({ spec: { template } }: Json) => {
+      Object.assign(template.spec.containers[0], fields).resources.limits.cpu = '1';
+      template.spec.volumes = volumes;
+    };
+  const ZGC = withContainer({ env: [{ name: 'JAVA_TOOL_OPTIONS', value: '-XX:+UseZGC' }] });
+  const VOLUME = withContainer({ volumeMounts: [{ name: 'shm', mountPath: '/dev/shm' }] }, [
+    { name: 'shm', emptyDir: { medium: 'Memory' } },
+  ]);
+  const inexact = (bytes: number) => ({ working_set: bytes, rss: 30 * MIB });
+  const exact = (bytes: number) => ({ ...inexact(bytes), unreclaimable: bytes });
+  const besideHeap = (bytes: number) => ({ working_set: bytes, rss: bytes - 160 * MIB });
+  const native = { samples: besideHeap, shareAt: (ageS: number) => 0.7 + ageS / 1_000 };
+
+  it.each([
+    ['where a source shows it', { samples: exact }, 0],
+    ['in a ZGC heap, with approval', { samples: inexact, adjust: ZGC }, 1],
+    ['in a memory volume, with approval', { samples: inexact, adjust: VOLUME }, 1],
+    ['beside a ZGC heap', { ...native, adjust: ZGC }, 0],
+    ['beside a heap that the manifest does not show', native, 0],
+  ])('counts for a leak %s', async (_, options, requests) => {
+    const { stage, until, phases } = await open(options);
+    for (let s = 300; s <= 1_400 && (await until(s)).evictions === 0; s += 50);
+    expect(await until(0)).toEqual({ evictions: 1, kills: 0, requests });
+    expect(phases('resize')[0]).toBe('Succeeded');
+    expect(stage.records.at(-1).spec.approvalCase?.reasons ?? []).toHaveLength(requests);
+  });
+
+  it('is no leak in the buffers of a database', async () => {
+    const adjust = withContainer({ image: 'postgres:18' });
+    const { stage, until } = await open({ samples: exact, top: 0.9, adjust });
+    await until(900);
+    expect(stage.records).toEqual([]);
   });
 });
 

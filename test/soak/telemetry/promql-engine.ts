@@ -102,7 +102,8 @@ const quantile = (share: number, buckets: readonly (readonly [Labels, number])[]
 };
 
 const binary = (storage: Storage, { name, args: [a, b], grouping }: Call): Query => {
-  const apply = (x: number, y: number): number => (name === '*' ? x * y : x / y);
+  const apply = (x: number, y: number): number =>
+    ({ '+': x + y, '-': x - y, '*': x * y })[name] ?? x / y;
   const same = (labels: Labels): Labels => labels;
   if (a?.kind === 'literal')
     return folding(compile(storage, b), same, (_, value) => apply(Number(a.value), value));
@@ -141,6 +142,8 @@ const FUNCTIONS: Readonly<Record<string, (storage: Storage, call: Call) => Query
   or: binary,
   and: binary,
   unless: binary,
+  '+': binary,
+  '-': binary,
   '*': binary,
   '/': binary,
   '>': above,

@@ -28,7 +28,7 @@ export type Expression =
 
 const TOKEN = /"(?:[^"\\]|\\.)*"|[\w:.]+|=~|!~|!=|\S/g;
 /** Binary operators, from the lowest precedence. */
-const LEVELS = [['or'], ['and', 'unless'], ['>'], ['*', '/']];
+const LEVELS = [['or'], ['and', 'unless'], ['>'], ['+', '-'], ['*', '/']];
 
 const testOf = (operator: string, text: string): Matcher[1] => {
   if (operator === '=') return (value) => value === text;

@@ -201,6 +201,7 @@ export interface PodFacts {
     readonly startedAtMs: UnixMs | null;
     readonly memoryLimitBytes: number | null;
     readonly heapCeiling?: HeapCeiling;
+    readonly sharedMemory?: NonNullable<ContainerFacts['sharedMemory']>;
     readonly cpuLimitCores?: number;
     readonly lastTermination: ContainerFacts['lastTermination'];
   }[];

@@ -70,6 +70,8 @@ export interface ContainerFacts {
   readonly startedWithRoom?: true;
   /** Missing if the manifest declares no heap or cache size below the memory limit. */
   readonly heapCeiling?: HeapCeiling;
+  /** What its manifest shows it to keep in shared memory: a database's buffers of a fixed size, or data that can grow. */
+  readonly sharedMemory?: 'Buffers' | 'Data';
   /** CPU limit as it is in force now, the container's or else the pod's; missing: none is set. */
   readonly cpuLimitCores?: number;
   readonly restartCount: number;

@@ -25,3 +25,7 @@ export const awaitsProof = ({ measures }: Measured): boolean => measures['awaits
 
 /** The resident memory has passed the original limit. */
 export const hasPassedLimit = ({ measures }: Measured): boolean => measures['passedLimit'] === 1;
+
+/** Advice for memory that may be page cache. */
+export const RESIDENT_METRICS =
+  'To tell, Homeostat needs container.memory.rss, and for shared memory a Prometheus with container_memory_cache, container_memory_total_active_file_bytes and container_memory_total_inactive_file_bytes';

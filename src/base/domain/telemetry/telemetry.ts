@@ -17,6 +17,7 @@ export type SignalKind = 'traces' | 'metrics' | 'logs';
  */
 export type GaugeQuantity =
   | 'container.memory.working_set'
+  | 'container.memory.unreclaimable'
   | 'container.memory.rss'
   | 'process.memory.usage'
   | typeof RESOURCE_METRICS;

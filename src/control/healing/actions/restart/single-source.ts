@@ -4,6 +4,7 @@
  * weigh, or `null`.
  */
 import { isConcurrencyDetector } from '../../../../base/domain/evidence/deadlock.ts';
+import { RESIDENT_METRICS } from '../../../../base/domain/evidence/room.ts';
 import { RESOURCE_METRICS } from '../../../../base/domain/telemetry/telemetry.ts';
 import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { ActionFacts } from '../../execute/action.ts';
@@ -46,6 +47,6 @@ export const unconfirmedLeak = (
       : `only metrics-server ${doubt}`;
   const { lacksResident, fullHeapBytes } = evidence?.measures ?? {};
   return lacksResident && !fullHeapBytes && !wasKilled
-    ? `only the working set ${doubt}. Send container.memory.rss, which shows the difference`
+    ? `only the working set ${doubt}. ${RESIDENT_METRICS}`
     : null;
 };

@@ -17,6 +17,10 @@ export const CONTAINER: readonly Quantity[] = [
   level('container.memory.rss', 'memory', {
     gauge: { quantity: 'container.memory.rss', rank: 2 },
   }),
+  // Anonymous and shared memory. No convention has it: the Prometheus source derives it.
+  level('container.memory.unreclaimable', 'memory', {
+    gauge: { quantity: 'container.memory.unreclaimable', rank: 2 },
+  }),
   level('container.memory.usage', 'memory'),
   level('container.memory.available', 'memory'),
   increment('container.paging.faults', 'count', {
