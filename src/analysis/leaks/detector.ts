@@ -16,11 +16,10 @@ import { FullHeaps } from './full-heaps.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
 import { boundMemoryLeakParams, DEFAULTS, memoryLeakParams } from './params.ts';
-import { Plateaus } from './plateaus.ts';
 import { givingRoom } from './room.ts';
-import { Siblings } from './siblings.ts';
 import { afterStartup } from './startup.ts';
 import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
+import { Verdicts } from './verdicts.ts';
 
 /** One day of five-minute buckets. */
 const WINDOW_BUCKETS = 288;
@@ -69,13 +68,15 @@ const bound = defineDetector({
     const minSlopeBytesPerHour = params.minSlopeBytesPerHour ?? DEFAULTS.minSlopeBytesPerHour;
     const general = { trigger, detector: 'MemoryLeak', minSlopeBytesPerHour };
     const { resolution, horizon } = params;
-    const withRoom = (analysis: BoundDetector): BoundDetector =>
-      params.room ? givingRoom(analysis, trigger, params.room === 'AfterApproval') : analysis;
+    const withRoom = (trend: BoundDetector): BoundDetector => {
+      const isTimed = (resolution ?? horizon) !== undefined;
+      const tested = new Verdicts(trend, { givesRoom: params.room !== undefined, isTimed });
+      return params.room ? givingRoom(tested, trigger, params.room === 'AfterApproval') : tested;
+    };
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);
       const trend = new Ceilings(new Ladder(general, horizonMs));
-      const tested = horizonMs === null ? new Plateaus(new Siblings(trend)) : trend;
-      return afterStartup(new FullHeaps(withRoom(tested)));
+      return afterStartup(new FullHeaps(withRoom(trend)));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
     const horizonMs = durationMs(horizon ?? DEFAULTS.horizon);

@@ -128,3 +128,8 @@ export const asOfNow = (
 
 export const isDue = (evidence: Evidence): boolean =>
   evidence.firing && measureOf(evidence, 'lower80TimeToOomMs') < measureOf(evidence, 'horizonMs');
+
+export const withMeasures = (evidence: Evidence, more: Evidence['measures']): Evidence => ({
+  ...evidence,
+  measures: { ...evidence.measures, ...more },
+});

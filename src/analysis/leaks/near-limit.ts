@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Reads from the newest samples whether a container nears its limit, and whether it has passed an earlier one. Room
+ * Reads from the newest samples whether a container nears its limit, and how fast it grows. Room
  * disrupts nothing, so two samples are enough for it, and nothing here asks why the memory grows.
  */
 
-import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
 import { fitLine } from '../../theory/series/least-squares.ts';
 import type { GaugeView } from '../core/gauge-view.ts';
-import type { MemorySource } from '../windows/memory-source.ts';
-import { type Pace, samplesSince } from './pace.ts';
+import type { ContainerView } from '../core/view.ts';
+import { chooseMemorySource, isFresh, type MemorySource } from '../windows/memory-source.ts';
+import type { FactsOfPlateau } from './full-heaps.ts';
+import { isContested } from './level.ts';
+import { evidenceOfPace, type Pace, samplesSince } from './pace.ts';
+import { COUNTDOWN_STEP_MS, neededMs } from './urgency.ts';
 
 /** Above this fraction of the limit, any rise is enough. */
 export const NEAR_SHARE = 0.8;
@@ -26,27 +30,49 @@ const USUAL_INTERVAL_MS = 30_000;
 const RISE = { share: 0.01, spansMs: [20_000, 120_000, 600_000] } as const;
 /** A program loads at its start, faster than it grows later. */
 const LOADING_MS = 20_000;
-/** The growth after the proof is measured over this time. */
+/** The growth in a container's room is measured over this time. */
 const GROWTH_MS = 300_000;
 /** A slope counts from this many standard errors on. */
 const SIGNIFICANT = 2;
 
 /** The memory of one run of a container, with fresh samples. */
-export interface RunMemory extends MemorySource {
+interface RunMemory extends MemorySource {
   readonly startedAtMs: UnixMs;
   readonly limitBytes: number;
   readonly nowMs: UnixMs;
 }
 
-/**
- * How much of the template's limit a container is known to need. Page cache fills any room that is given, so with room
- * only resident memory shows that.
- */
-export const shareOfLimit = (memory: MemorySource, facts: ContainerFacts, limitBytes: number) =>
-  ((facts.originalLimitBytes ? memory.resident : memory.gauge)?.newestValue ?? 0) / limitBytes;
+/** A container with usable samples. */
+export interface Step {
+  readonly facts: FactsOfPlateau;
+  readonly memory: RunMemory;
+  /** The newest result of the trend analysis. */
+  readonly known: Evidence;
+  readonly replacementMs: number;
+}
+
+/** `null` while the container starts or leaves, or its samples are stale, contested or those of the previous run. */
+export const memoryOf = (container: ContainerView, nowMs: UnixMs): RunMemory | null => {
+  const { startedAtMs, podLeaving, podTrouble, memoryLimitBytes: limitBytes } = container.facts;
+  if (startedAtMs === null || !limitBytes || podLeaving || podTrouble?.state === 'Starting')
+    return null;
+  const source = chooseMemorySource(container, nowMs);
+  const isUsable = [source?.gauge, source?.resident ?? source?.gauge].every(
+    (gauge) =>
+      gauge !== undefined &&
+      isFresh(gauge, nowMs) &&
+      gauge.newestSampleMs > startedAtMs &&
+      !isContested(gauge, nowMs, COUNTDOWN_STEP_MS),
+  );
+  return source && isUsable ? { ...source, startedAtMs, limitBytes, nowMs } : null;
+};
+
+/** Room does not help a leak inside a heap. */
+export const isInsideHeap = ({ measures }: Evidence): boolean =>
+  measures['fullHeapBytes'] !== undefined;
 
 /** Continues the growth of `bytesPerMs` from the newest sample to the limit. */
-export const paceAt = (memory: RunMemory, bytesPerMs: number): Pace => {
+const paceAt = (memory: RunMemory, bytesPerMs: number, heldBytes?: number): Pace => {
   const { gauge, limitBytes, startedAtMs, nowMs } = memory;
   // The kernel reclaims page cache before it kills.
   const { newestValue, newestSampleMs } = memory.resident ?? gauge;
@@ -55,7 +81,10 @@ export const paceAt = (memory: RunMemory, bytesPerMs: number): Pace => {
     fromMs: Math.max(startedAtMs, samplesSince(gauge.buckets, startedAtMs).x[0] ?? nowMs),
     floorBytes: gauge.newestValue,
     points: gauge.samples,
-    leftMs: Math.max(0, (limitBytes - newestValue) / bytesPerMs - (nowMs - newestSampleMs)),
+    leftMs: Math.max(
+      0,
+      (limitBytes - (heldBytes ?? newestValue)) / bytesPerMs - (nowMs - newestSampleMs),
+    ),
   };
 };
 
@@ -96,4 +125,34 @@ export const recentGrowth = (memory: RunMemory) => {
   if (from < 0 || x.length - from < 3) return { bytesPerMs: 0, lowestBytes };
   const { slope, slopeError } = fitLine(x, y, from);
   return { bytesPerMs: slope > SIGNIFICANT * slopeError ? slope : 0, lowestBytes };
+};
+
+/** Builds firing evidence from the newest samples alone. */
+export const ofGrowth = (
+  { facts, memory, known, replacementMs }: Step,
+  bytesPerMs: number,
+  heldBytes?: number,
+): Evidence => {
+  const { quantity, gauge, limitBytes, nowMs } = memory;
+  const sampleIntervalMs = gauge.sampleIntervalMs || 0;
+  const horizonMs = neededMs(replacementMs, sampleIntervalMs);
+  const base = {
+    ...known,
+    quantity,
+    sampleIntervalMs,
+    newestSampleMs: gauge.newestSampleMs,
+    samples: gauge.samples,
+    measures: {
+      restartCount: facts.restartCount,
+      limitBytes,
+      replacementMs: horizonMs / 2,
+      ...(!memory.resident && quantity === 'container.memory.working_set' && { lacksResident: 1 }),
+      lowestFloorBytes: recentGrowth(memory).lowestBytes,
+    },
+  };
+  return evidenceOfPace(base, paceAt(memory, bytesPerMs, heldBytes), {
+    summary: '',
+    horizonMs,
+    nowMs,
+  });
 };

@@ -166,16 +166,15 @@ describe('a leak', () => {
     ['two minutes', { fullS: 120 }],
     ['two minutes, with samples every 30 s', { fullS: 120, sampleS: 30 }],
     ['eight minutes, in three pods', { fullS: 480, replicas: 3 }],
-  ])('that kills in %s is restarted after the proof, and never killed', async (_, options) => {
-    const { until, of } = await open(options);
-    const { evictions, kills, requests } = await until(3 * options.fullS + 60);
+  ])('that kills in %s uses up its room once, and is never killed', async (_, options) => {
+    const { stage, until, of } = await open(options);
+    const { kills, requests } = await until(4.5 * options.fullS + 60);
     expect({ kills, requests }).toEqual({ kills: 0, requests: 0 });
-    expect(evictions).toBeGreaterThanOrEqual(2);
-    for (const { spec, status } of of('restart')) {
-      expect(spec.cause.measures).toMatchObject({ originalLimitBytes: `${256 * MIB}` });
-      expect(Number(spec.cause.measures.floorBytes)).toBeGreaterThanOrEqual(256 * MIB);
-      expect(['Failed', 'Inconclusive']).not.toContain(status?.phase);
-    }
+    const causes = of('restart').map(({ spec }) => spec.cause.measures);
+    for (const { floorBytes } of causes) expect(Number(floorBytes)).toBeGreaterThan(256 * MIB);
+    expect([causes[0].reachedLimit, causes.at(-1).untested]).toEqual([undefined, undefined]);
+    expect(of('restart').map(({ status }) => status?.phase)).not.toContain('Failed');
+    expect(stage.incident.needsCodeFixSince).toBeDefined();
   });
 
   it('is still restarted at its original limit by the next operator', async () => {
@@ -268,6 +267,37 @@ describe('a container that restarts in a pod with room', () => {
 });
 
 describe('a limit that is too low', () => {
+  const following = (ageS: number) => Math.min(1.8, 0.2 + ageS / 450);
+
+  it('costs one restart although each request is approved at once', async () => {
+    const { stage, until } = await open({ top: 1.4, fullS: 300, policy: { mode: 'Approve' } });
+    expect(await until(1_500)).toMatchObject({ evictions: 1, kills: 0 });
+    expect(stage.incident).toMatchObject({ reason: 'LeveledOff' });
+  });
+
+  it.each([
+    ['one pod', { top: 1.15, fullS: 300 }],
+    ['three pods that grow together', { top: 1.4, fullS: 300, replicas: 3 }],
+    ['a heap that follows its limit', { shareAt: following, replicas: 2 }],
+    [
+      'a policy with a horizon',
+      {
+        top: 1.15,
+        fullS: 300,
+        policy: { triggers: [{ name: 'leak', memoryLeak: { horizon: '30m' } }] },
+      },
+    ],
+  ])('costs one restart, and ends with the patch: %s', async (_, options) => {
+    const { stage, until } = await open(options);
+    const check = () => void expect(stage.incident?.needsCodeFixSince).toBeUndefined();
+    await stage.run(450, check);
+    stage.kill({ savesCheckpoint: true });
+    await stage.run(1_100, check);
+    expect(await until(0)).toEqual({ evictions: 1, kills: 0, requests: 0 });
+    expect(stage.incident).toMatchObject({ reason: 'LeveledOff', cause: { type: 'NearLimit' } });
+    expect(stage.incident.manualStep.command).toContain('512Mi');
+  });
+
   it('leads to a request for `raiseLimit` where no room can be given', async () => {
     const triggers = [
       { name: 'leak', memoryLeak: {} },

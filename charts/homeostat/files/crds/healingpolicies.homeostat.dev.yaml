@@ -734,7 +734,7 @@ spec:
                             maxLength: 16
                             pattern: ^[0-9]+(\.[0-9]+)?[MG]i?$
                             description: Maximum memory limit, such as 2Gi. If omitted, `byPercent` and the free memory of the node are the ceilings.
-                        description: "Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays."
+                        description: "Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until the memory outgrows the original limit. Before a template is restarted a second time, a pod keeps its room, and stays if its memory levels off."
                         x-kubernetes-map-type: atomic
                       restart:
                         type: object

@@ -1,8 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the evidence of a container says under a policy with a `resize` step. To *give room* is to raise the
- * memory limit of one running container. The *proof* of a leak is that its resident memory then passes the original
- * limit, where it would have been killed. analysis/leaks/room.ts sets these values.
+ * What the evidence of a container says under a policy with a `resize` step. To *give room* is to raise the memory
+ * limit of one running container. analysis/leaks/room.ts and in-room.ts set these measures:
+ *
+ * | State | Evidence |
+ * | --- | --- |
+ * | `NearLimit` | fires with `needsRoom` |
+ * | `HasRoom` | `originalLimitBytes`, like all below; a leak `awaitsProof`; `unseenMs` without usable samples |
+ * | `Outgrown` | `passedLimit`, if resident memory shows that; fires once the raised limit is near |
+ * | `LeveledOff` | `leveledBytes` |
+ * | `Due` | a leak that is due |
+ *
+ * `unexplainedBytes` is memory that may be page cache or not, as no source shows its kind.
  */
 import type { Evidence } from './evidence.ts';
 
@@ -20,8 +29,11 @@ export const needsRoom = ({ measures }: Measured): boolean => measures['needsRoo
 export const hasRoom = ({ measures }: Measured): boolean =>
   measures['originalLimitBytes'] !== undefined;
 
-/** The trend shows a leak, but there is time to wait for the proof. Only an approver restarts the pod before it. */
+/** The trend shows a leak, but there is time to see whether it outgrows the original limit. */
 export const awaitsProof = ({ measures }: Measured): boolean => measures['awaitsProof'] === 1;
+
+/** The pod has time left in its room, so even an approved restart waits. */
+export const mayLevelOff = ({ measures }: Measured): boolean => measures['mayLevelOff'] === 1;
 
 /** The resident memory has passed the original limit. */
 export const hasPassedLimit = ({ measures }: Measured): boolean => measures['passedLimit'] === 1;

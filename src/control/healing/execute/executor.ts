@@ -50,7 +50,7 @@ import type {
   Submission,
 } from './executor-ports.ts';
 import { type GatheredPlan, gather } from './gather/gather.ts';
-import { decideByMs, isLeakOver } from './leak-request.ts';
+import { decideByMs, isLeakOver, whyKeepRoom } from './leak-request.ts';
 import { NodeTurns } from './node-turns.ts';
 import { type Adoption, adoptOpenRecords } from './protocol/adopt.ts';
 import { type DriverPorts, driveRecord } from './protocol/driver.ts';
@@ -389,7 +389,9 @@ export class Executor {
     const { evaluate, facts } = changeOf(this.#ports, action, gathered.facts);
     const onlyGuards = record.status?.trial && NEXT_POD_GUARDS;
     const refusal = evaluate(facts, onlyGuards);
-    const guardVerdict = refusal === null ? PASS : verdictOf(refusal);
+    const waits = whyKeepRoom(record, evidence);
+    const unrefused = waits === null ? PASS : unknownVerdict(waits);
+    const guardVerdict = refusal === null ? unrefused : verdictOf(refusal);
     const decided = { target: objectOfFirstWrite(action, gathered), gathered };
 
     // Their verdict counts if the problem is known to continue, or if telemetry cannot change it.

@@ -7,9 +7,13 @@
 import { LEAK_CLASSES } from '../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
 import { type Evidence, hasCleared } from '../../../base/domain/evidence/evidence.ts';
-import { hasRoom } from '../../../base/domain/evidence/room.ts';
+import { hasRoom, mayLevelOff } from '../../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
-import { isStopgapRecord } from '../../../kubernetes/objects/healing-action.ts';
+import {
+  actionIdOf,
+  isAwaitingApproval,
+  isStopgapRecord,
+} from '../../../kubernetes/objects/healing-action.ts';
 import { measuresOf } from '../../incidents/evidence.ts';
 
 /** A smaller change of the memory baseline, as a share of the limit, may be noise. */
@@ -44,6 +48,12 @@ export const isLeakOver = (
   const isBeyondNoise = expectedBytes - grownBytes > MEASURABLE_SHARE * limitBytes;
   return grewMuchLess && isBeyondNoise;
 };
+
+/** Says why an approved restart waits; `null` if it does not. */
+export const whyKeepRoom = (record: HealingAction, newest: Evidence | null): string | null =>
+  newest && mayLevelOff(newest) && isAwaitingApproval(record) && actionIdOf(record) === 'restart'
+    ? `pod ${record.spec.target.name} still has room, and its memory may level off; otherwise the restart follows before the kill`
+    : null;
 
 /** Returns the last moment at which an approval still prevents the next OOM kill; `null` without an estimate. */
 export const decideByMs = (record: HealingAction, newest: Evidence | null): UnixMs | null => {

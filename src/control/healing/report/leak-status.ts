@@ -40,7 +40,7 @@ import {
   type LeakState,
   lastTried,
 } from '../diagnose/leaks/recovery.ts';
-import { afterRoom, hasComeBack, whileInRoom } from './room-status.ts';
+import { afterRoom, needsHigherLimit, whileInRoom } from './room-status.ts';
 
 /** Everything that the status is computed from. */
 export interface LeakInput {
@@ -200,7 +200,7 @@ const withStopgap = (
 /** Returns the headline while no run fires, and room decides how the Incident goes on. */
 const inRoomHeadline = (leak: LeakState): LeakHeadline | undefined => {
   if (leak.firing.length > 0 || leak.desiredReplicas === 0) return undefined;
-  const isOver = leak.nearLimit.length === 0 && hasComeBack(leak);
+  const isOver = leak.nearLimit.length === 0 && needsHigherLimit(leak);
   return whileInRoom(leak) ?? (isOver ? afterRoom(leak) : undefined);
 };
 
@@ -265,6 +265,14 @@ const asNearLimit = (evidence: Evidence): Evidence =>
         classification: NEAR_LIMIT,
         summary: `${evidence.subject.container}: memory rises towards its limit`,
       };
+
+/** Memory that has leveled off was no leak, whatever the Incident has said before. */
+const evidenceFor = (leak: LeakState, isNear: boolean, { reason, message }: LeakHeadline) => {
+  const level = leak.runs.find(({ evidence }) => evidence?.measures['leveledBytes'])?.evidence;
+  if (level && reason === 'LeveledOff') return { ...asNearLimit(level), summary: message };
+  const urgent = (leak.firing[0] ?? (isNear ? leak.nearLimit[0] : undefined))?.evidence;
+  return urgent && isNear ? asNearLimit(urgent) : urgent;
+};
 
 /**
  * Names the group leader whose restart waits for a leader transfer. The quorum controller reads this, and does the
@@ -347,7 +355,7 @@ const evidenceFromAction = (action: HealingAction | undefined): Partial<Incident
 
 /**
  * Computes the report on the Incident of a leak; `null` if the stored status is current enough. Cause and evidence are
- * always those of a run that leaked, so they stay when the leak ends.
+ * those of a run that leaked or leveled off, so they stay when the leak ends.
  */
 export const leakReport = (input: LeakInput): IncidentReport | null => {
   const { leak, problems = [] } = input;
@@ -357,8 +365,7 @@ export const leakReport = (input: LeakInput): IncidentReport | null => {
   const headline = isNear ? nearLimitHeadline(input) : headlineOf(input);
   const hasReturned =
     before?.state === 'Resolved' || before?.state === 'Flapping' || needsCodeFixSince !== undefined;
-  const urgent = (leak.firing[0] ?? (isNear ? leak.nearLimit[0] : undefined))?.evidence;
-  const evidence = urgent && isNear ? asNearLimit(urgent) : urgent;
+  const evidence = evidenceFor(leak, isNear, headline);
   const isRowMissing =
     before?.evidence === undefined || (!isNear && isNearLimit(before.evidence[0]));
   const report: IncidentReport = {

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Words the Incident of containers that near their memory limit, and are not known to leak. It lasts while one of them
- * waits for room, or has room and still grows. leak-status.ts takes over at the proof.
+ * waits for room, or has room and still grows. leak-status.ts takes over when one is due.
  */
 
 import type { HealingAction } from '../../../api/healing-action.ts';
 import type { ManualStep } from '../../../api/replication.ts';
-import { hasRoom } from '../../../base/domain/evidence/room.ts';
+import { hasRoom, RESIDENT_METRICS } from '../../../base/domain/evidence/room.ts';
 import { humanDuration } from '../../../base/domain/text/duration.ts';
 import { wholeMib } from '../../../base/domain/text/format.ts';
 import { type Resize, resizeIn } from '../../../kubernetes/objects/resizes.ts';
@@ -18,7 +18,7 @@ type Headline = Pick<IncidentReport, 'state' | 'reason' | 'outcome' | 'manualSte
   readonly message: string;
 };
 
-/** Memory that levels off above this fraction of the raised limit is page cache, which would fill any limit. */
+/** Memory that levels off above this fraction of the raised limit may be page cache, which would fill any limit. */
 const FILLED_SHARE = 0.9;
 
 /** Lists the runs whose limit is the one that a resize has set. */
@@ -80,6 +80,14 @@ const permanentLimit = ({ spec, metadata }: HealingAction, resize: Resize): Manu
   };
 };
 
+const unexplainedBytes = ({ evidence }: RunWithRoom): number =>
+  evidence?.measures['unexplainedBytes'] ?? 0;
+
+const withDoubt = (message: string, run: RunWithRoom): string =>
+  unexplainedBytes(run) === 0
+    ? message
+    : `${message}. Part of it may be page cache, which is harmless. ${RESIDENT_METRICS}`;
+
 /** Returns the headline while it is open whether a container that was given room will level off. */
 export const whileInRoom = (leak: LeakState): Headline | undefined => {
   const given = runsWithRoom(leak);
@@ -89,18 +97,15 @@ export const whileInRoom = (leak: LeakState): Headline | undefined => {
   if (growing === undefined) return undefined;
   const { from, to } = growing.resize;
   const others = given.length > 1 ? ` (and ${given.length - 1} more)` : '';
-  const message = `pod ${growing.pod.name}${others} was given room: the memory limit of container ${growing.container.name} went from ${from} to ${to} without a restart. The pod stays if its memory levels off below ${from}`;
-  return { state: 'Open', reason: 'RoomGiven', message };
+  const message = `pod ${growing.pod.name}${others} was given room: the memory limit of container ${growing.container.name} went from ${from} to ${to} without a restart. The pod stays if its memory levels off`;
+  return { state: 'Open', reason: 'RoomGiven', message: withDoubt(message, growing) };
 };
 
-/** Returns whether the pod that last passed its original limit has come back below it, and stayed there. */
-export const hasComeBack = (leak: LeakState): boolean =>
+/** Returns whether a pod has shown that its template only needs a higher limit. */
+export const needsHigherLimit = (leak: LeakState): boolean =>
   runsWithRoom(leak).some(
-    ({ pod, leveledBytes }) =>
-      pod.uid === leak.status.current?.pod.uid && leveledBytes !== undefined,
-  ) &&
-  leak.status.occurrences.oomKills === 0 &&
-  leak.status.needsCodeFixSince === undefined;
+    ({ evidence, leveledBytes }) => leveledBytes && evidence?.measures['plateauBytes'],
+  );
 
 /** Returns the headline if it cannot be seen how a run with room goes on. Its pod keeps the raised limit. */
 const withoutVerdict = (run: RunWithRoom, nowMs: number): Headline => {
@@ -130,13 +135,20 @@ export const afterRoom = (leak: LeakState): Headline => {
   const [highest] = given.toSorted((a, b) => (b.leveledBytes ?? 0) - (a.leveledBytes ?? 0));
   if (highest !== undefined) {
     const { container, action, resize, leveledBytes = 0 } = highest;
-    const isFilled = leveledBytes > FILLED_SHARE * (container.memoryLimitBytes ?? 0);
-    const like = isFilled ? 'page cache, which fills any limit' : 'a cache';
+    const totalBytes = Math.max(leveledBytes, highest.evidence?.measures['floorBytes'] ?? 0);
+    const isFilled =
+      unexplainedBytes(highest) > 0 &&
+      totalBytes > FILLED_SHARE * (container.memoryLimitBytes ?? 0);
+    const isTooLow = leveledBytes >= resize.fromBytes && !isFilled;
+    const level = `the memory of container ${container.name} has leveled off at ${wholeMib(leveledBytes)}`;
+    const message = isTooLow
+      ? `${level}, so its limit of ${resize.from} is too low. New pods get room, and are not restarted for it`
+      : `${level}, like a cache, and no restart was needed`;
     return {
       state: 'Resolved',
       reason: 'LeveledOff',
       outcome: 'GoneByItself',
-      message: `the memory of container ${container.name} has leveled off at ${wholeMib(leveledBytes)}, like ${like}, and no restart was needed`,
+      message: withDoubt(message, highest),
       ...(!isFilled && { manualStep: permanentLimit(action, resize) }),
     };
   }

@@ -78,17 +78,26 @@ const decisionStep = (facts: IncidentFacts, reading: Reading, program: string): 
   };
 };
 
+/** The advice while room is still to show whether the memory leaks. */
+const roomStep = (facts: IncidentFacts, isProven: boolean): Step | null => {
+  const { untested, needsRoom, passedLimit } = facts.status.evidence?.[0]?.measures ?? {};
+  if (facts.status.reason === 'RoomGiven')
+    return { text: 'nothing yet: it will show whether the memory levels off' };
+  if (isOnlyNearLimit(facts))
+    return { text: 'if the container needs that much memory, raise its limit' };
+  return untested && (needsRoom || passedLimit) && !isProven
+    ? { text: 'look for a leak, or raise the limit: a pod will keep its room to show which' }
+    : null;
+};
+
 const codeStep = (facts: IncidentFacts): Step | null => {
   const { needsCodeFixSince, occurrences, evidence } = facts.status;
-  const isProven =
-    occurrences?.oomKills ||
-    occurrences?.crashes ||
-    evidence?.[0]?.measures['reachedLimit'] ||
-    evidence?.[0]?.measures['fullHeapBytes'];
-  if (isOnlyNearLimit(facts) && needsCodeFixSince === undefined)
-    return facts.status.reason === 'RoomGiven'
-      ? { text: 'nothing yet: it will show whether the memory levels off' }
-      : { text: 'if the container needs that much memory, raise its limit' };
+  const { reachedLimit, fullHeapBytes } = evidence?.[0]?.measures ?? {};
+  const isProven = Boolean(
+    occurrences?.oomKills || occurrences?.crashes || reachedLimit || fullHeapBytes,
+  );
+  const inRoom = needsCodeFixSince === undefined && roomStep(facts, isProven);
+  if (inRoom) return inRoom;
   if (needsCodeFixSince !== undefined && isLeak(facts) && !isProven)
     return {
       text: `look for the leak: the growth came back after a restart. No pod has reached its limit, so it may be a cache: if so, raise the limit, or give its full size in the pod annotation ${EXPECTED_MEMORY}`,

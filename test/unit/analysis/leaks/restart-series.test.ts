@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import { expect, it } from 'vitest';
-import { Plateaus } from '../../../../src/analysis/leaks/plateaus.ts';
+import { Verdicts } from '../../../../src/analysis/leaks/verdicts.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import { factsOf, gaugeOf, viewOf } from '../view-of.ts';
 
@@ -16,7 +16,10 @@ const DUE = { lower80TimeToOomMs: 30_000, horizonMs: 60_000, replacementMs: 30_0
  */
 const afterFiveRestarts = (residentShare?: number): Evidence['measures'] => {
   let leak: Evidence;
-  const plateaus = new Plateaus({ ...FRAME, analysisIntervalMs: 10_000, detect: () => [leak] });
+  const plateaus = new Verdicts(
+    { ...FRAME, analysisIntervalMs: 10_000, detect: () => [leak] },
+    { givesRoom: true, isTimed: false },
+  );
   let nowMs = 0;
   const rounds = [0, 1, 2, 3, 4, 5].flatMap((pod) => {
     const { ref } = factsOf();

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { GaugeView } from '../../../../src/analysis/core/gauge-view.ts';
 import { growthIn } from '../../../../src/analysis/leaks/growth.ts';
 import { givingRoom } from '../../../../src/analysis/leaks/room.ts';
+import { Verdicts } from '../../../../src/analysis/leaks/verdicts.ts';
 import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
 import {
@@ -31,14 +32,22 @@ interface Story {
 /** Returns the evidence of each round, and how often a series was built. */
 const play = ({ shareAt, cacheAt = () => 0, seconds, sampleS = 10, trend, ...story }: Story) => {
   const facts = factsOf(story.facts);
-  const leak = { subject: facts.ref, firing: true, classification: 'leak', measures: trend };
+  const leak = {
+    subject: facts.ref,
+    firing: trend !== undefined,
+    classification: trend ? 'leak' : 'unknown',
+    measures: { lower80TimeToOomMs: 0, horizonMs: 0, ...trend },
+  };
   const detector = givingRoom(
-    {
-      resolutionMs: 10_000,
-      windowBuckets: 120,
-      analysisIntervalMs: 10_000,
-      detect: () => (trend ? [leak as Evidence] : []),
-    },
+    new Verdicts(
+      {
+        resolutionMs: 10_000,
+        windowBuckets: 120,
+        analysisIntervalMs: 10_000,
+        detect: () => (trend || facts.originalLimitBytes ? [leak as unknown as Evidence] : []),
+      },
+      { givesRoom: true, isTimed: false },
+    ),
     TRIGGER,
   );
   const rounds: { readonly atS: number; readonly evidence: Evidence }[] = [];
@@ -162,7 +171,7 @@ describe('with room', () => {
   });
 
   it.each([
-    ['waits if page cache has filled the room', (s: number) => s / 100, true],
+    ['waits if page cache has filled the room', (s: number) => Math.max(0, s - 10) / 90, true],
     ['does not wait if as much was never resident, like shared memory', () => 1, false],
   ])('a trend near the raised limit %s', (_, cacheAt, waits) => {
     const slopeHighBytesPerSecond = LIMIT / 500;

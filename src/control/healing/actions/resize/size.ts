@@ -35,7 +35,7 @@ export const resizeParams = z
       ),
   })
   .describe(
-    'Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until its resident memory passes the original limit, so a cache that levels off stays.',
+    'Gives room to a container whose memory nears its limit: raises that limit in place, once. The restart then waits until the memory outgrows the original limit. Before a template is restarted a second time, a pod keeps its room, and stays if its memory levels off.',
   );
 
 /** The field `resize` of a step. */

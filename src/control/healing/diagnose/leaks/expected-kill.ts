@@ -9,6 +9,7 @@ import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { IncidentStatus } from '../../../../api/incident.ts';
 import { isOnlyWatched, whyOnlyWatched } from '../../../../base/domain/cluster/workload-kinds.ts';
 import type { Evidence } from '../../../../base/domain/evidence/evidence.ts';
+import { mayLevelOff } from '../../../../base/domain/evidence/room.ts';
 import { timeText } from '../../../../base/domain/runtime/clock.ts';
 import {
   isAwaitingApproval,
@@ -62,8 +63,7 @@ const isOpenFix = (action: HealingAction): boolean => isLiveFix(action) && isOpe
  * off. The measure `untested` marks growth that may still do so.
  */
 const isBesideSpare = ({ spec, status }: HealingAction, runs: LeakState['runs']): boolean => {
-  const mayLevelOff = spec.cause.measures['untested'] !== undefined;
-  if (!mayLevelOff) return false;
+  if (spec.cause.measures['untested'] === undefined) return false;
   const hasFailedStep = status?.steps?.some(
     ({ seq, httpStatus = 0 }) => seq > 0 && httpStatus >= 400,
   );
@@ -97,6 +97,7 @@ const delayOf = (
   }
   const request = open.find((each) => isAwaitingApproval(each) && each.spec.target.uid === pod.uid);
   if (request === undefined) return refusalOf(evidence);
+  if (request.status?.approval?.approvedBy && mayLevelOff(evidence)) return null;
   const { problem: message = 'its restart waits for approval', blockedUntil: until } =
     request.status?.approval ?? {};
   return { message, until, forMs: ageOf(request) };
@@ -175,9 +176,9 @@ const killByLastForecast = ({ status, runs, nowMs }: LeakState): ExpectedKill =>
   // Find a run that has leaked, and to which the forecast still applies.
   const run = runs.find(({ pod, container, evidence }) => {
     if (hasLeveledOff(evidence, forecast, passedMs, nowMs)) return false;
-    const hasPlateau = evidence?.measures['plateauBytes'] !== undefined;
-    const isKeptBesideSpare = evidence?.measures['runsUntilMs'] !== undefined;
-    if (hasPlateau || isKeptBesideSpare || container.memoryLimitBytes !== limitBytes) return false;
+    const { plateauBytes, runsUntilMs, originalLimitBytes, unseenMs } = evidence?.measures ?? {};
+    const isWatched = runsUntilMs ?? (unseenMs === undefined && originalLimitBytes);
+    if (plateauBytes || isWatched || container.memoryLimitBytes !== limitBytes) return false;
     const leakedRuns = status.occurrences.containers ?? [];
     return leakedRuns.some(
       (each) => each.podUid === pod.uid && each.run === container.restartCount,

@@ -110,10 +110,13 @@ const hasReturned = (
   { runs, actions, desiredReplicas }: Pick<LeakState, 'runs' | 'actions' | 'desiredReplicas'>,
   { replacements, containers = [] }: Occurrences,
   openedMs: UnixMs,
+  before: IncidentStatus | undefined,
 ): boolean => {
   // `untested` marks growth that may still level off, as that of a cache does. The first replacement of each replica
   // serves to find that out, so growth in it does not count yet.
-  const mayLevelOff = runs.some(({ evidence }) => evidence?.measures['untested'] !== undefined);
+  const isQuiet = runs.every(({ evidence }) => !evidence?.firing);
+  const known = [...runs.map(({ evidence }) => evidence), isQuiet ? before?.evidence?.[0] : null];
+  const mayLevelOff = known.some((each) => each?.measures['untested'] !== undefined);
   if (mayLevelOff && replacements <= desiredReplicas) return false;
 
   const replacementUids = new Set(actions.map(({ status }) => status?.replacement?.uid));
@@ -172,6 +175,7 @@ export const leakOf = (incident: Incident, facts: LeakFacts, nowMs: UnixMs): Lea
     { runs, actions, desiredReplicas },
     counts.occurrences,
     openedMs,
+    before,
   );
   const hasPlateau = Boolean(plateauIn(runs));
   // Later fields override earlier ones. The first two are defaults for an Incident that has no status yet.
