@@ -14,9 +14,9 @@ import {
 } from '../kubernetes/client/resource.ts';
 import { at } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
+import { DEFAULT_PLACE } from './defaults.ts';
 import { EXIT, Failure } from './exit.ts';
 import { KINDS } from './kinds.ts';
-import { DEFAULT_PLACE } from './operator-pages.ts';
 import { objectSaid } from './said.ts';
 import type { Asked } from './subcommand.ts';
 

@@ -10,14 +10,10 @@ import { ApiError } from '../kubernetes/client/api-error.ts';
 import { BUILT_IN, type KubeObject, objectPath } from '../kubernetes/client/resource.ts';
 import { textAt } from '../kubernetes/objects/raw-json.ts';
 import { type Cluster, whoAmI } from './cluster.ts';
+import { DEFAULT_NAME } from './defaults.ts';
 import { mergePages } from './merge-pages.ts';
 import { isReady, queryPortOf, settingOf } from './operator-pod.ts';
 import { installationOfPod, readClaims, shardNamesOf } from './shards.ts';
-
-/** Where the chart installs the operator. */
-export const DEFAULT_PLACE = 'homeostat-system';
-/** Name of the operator's Deployment, Lease and account, unless somebody says something else. */
-export const DEFAULT_NAME = 'homeostat';
 
 /** Selects the operator's own pods. */
 export const OWN_PODS = 'app.kubernetes.io/name=homeostat';

@@ -1,14 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The command line: flags, help, form of the output and exit codes, the same for every subcommand. */
+/**
+ * The command line: flags, help, form of the output and exit codes, the same for every subcommand. Help and completion
+ * wait for all that this file imports, so the client and YAML are loaded where they are used.
+ */
 import { Command, CommanderError, Help, Option } from 'commander';
-import { stringify } from 'yaml';
-import { redact } from '../base/domain/text/redact.ts';
 import { shellQuoted } from '../base/domain/text/shell-quote.ts';
-import { HomeostatError } from '../base/errors.ts';
-import { ApiError } from '../kubernetes/client/api-error.ts';
-import { BUILT_IN } from '../kubernetes/client/resource.ts';
-import { contextNames } from '../kubernetes/client/transport/kubeconfig-files.ts';
-import { type Cluster, connect, unreachableText } from './cluster.ts';
+import type { Cluster, connect } from './cluster.ts';
 import { EXIT, type ExitCode, Failure } from './exit.ts';
 import { Page, visible, visibleLines } from './page.ts';
 import type { Answer, Asked, Subcommand } from './subcommand.ts';
@@ -88,12 +85,13 @@ const wrapExceptExamples = (text: string, width: number): string =>
     .map((line) => (line.startsWith('  ') ? line : new Help().boxWrap(line, width)))
     .join('\n');
 
-const written = (answer: Answer, output: Flags['output'], surroundings: Surroundings): string => {
+const written = async (answer: Answer, output: Flags['output'], surroundings: Surroundings) => {
   const { columns, isColoured } = surroundings;
   if (output === 'json') return visibleLines(`${JSON.stringify(answer.data, null, 2)}\n`);
   if (output === 'sarif') return visibleLines(`${JSON.stringify(answer.sarif?.(), null, 2)}\n`);
   if (output === 'markdown') return visibleLines(`${answer.markdown?.()}\n`);
-  if (output === 'yaml') return visibleLines(stringify(answer.data, { lineWidth: 0 }));
+  if (output === 'yaml')
+    return visibleLines((await import('yaml')).stringify(answer.data, { lineWidth: 0 }));
   const page = new Page({
     width: columns ?? Number.POSITIVE_INFINITY,
     isColoured,
@@ -104,19 +102,7 @@ const written = (answer: Answer, output: Flags['output'], surroundings: Surround
 
 const printUpdates = async (answer: Answer, output: Flags['output'], to: Surroundings) => {
   for await (const each of answer.updates ?? [])
-    to.out(`${output === 'yaml' ? '---\n' : ''}${written(each, output, to)}`);
-};
-
-/** Says in a sentence what an error of the API server means for whoever typed the command. */
-const failureOf = (error: unknown, server: string): Failure => {
-  if (error instanceof Failure) return error;
-  if (error instanceof HomeostatError) {
-    return new Failure(EXIT.usage, `${error.message}: ${Object.values(error.details).join(' ')}`);
-  }
-  if (!(error instanceof ApiError)) throw error;
-  if (error.code === 0) return new Failure(EXIT.unreachable, unreachableText(error, server));
-  const hint = error.code === 401 ? '; your credentials may have expired: log in again' : '';
-  return new Failure(EXIT.finding, `the API server refused the request: ${error.message}${hint}`);
+    to.out(`${output === 'yaml' ? '---\n' : ''}${await written(each, output, to)}`);
 };
 
 const PROGRESS_MS = 5_000;
@@ -173,17 +159,18 @@ const prepare = (surroundings: Surroundings, isSilent = false): Prepared => {
         cluster: (background) => {
           const context = background?.context ?? flags.context;
           const place = { ...flags, context, isSilent, hasNoInput: background !== undefined };
-          const cluster = connected.getOrInsertComputed(context, () =>
-            (surroundings.connect ?? connect)(place, environment),
+          const cluster = connected.getOrInsertComputed(context, async () =>
+            (surroundings.connect ?? (await import('./cluster.ts')).connect)(place, environment),
           );
           // A server tries again: the kubeconfig may have been repaired.
           cluster.catch(() => connected.delete(context));
           return cluster;
         },
-        contexts: async () => ({
-          all: await contextNames({ path: flags.kubeconfig, environment }),
-          chosen: flags.context,
-        }),
+        contexts: async () => {
+          const files = await import('../kubernetes/client/transport/kubeconfig-files.ts');
+          const all = await files.contextNames({ path: flags.kubeconfig, environment });
+          return { all, chosen: flags.context };
+        },
       };
     },
   };
@@ -214,7 +201,7 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
       if (output !== undefined && subcommand.ownsOutput)
         throw new Failure(EXIT.usage, `${subcommand.name} has only one output format: omit -o`);
       const answer = await subcommand.run(askedWith(command, command.args));
-      out(written(answer, output, surroundings));
+      out(await written(answer, output, surroundings));
       await Promise.all([answer.running, printUpdates(answer, output, surroundings)]);
       code = answer.code ?? EXIT.fine;
     });
@@ -225,8 +212,9 @@ export const runCommandLine = async (surroundings: Surroundings): Promise<ExitCo
   } catch (error) {
     // Help and the version are no mistake; Commander has already printed any error.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.fine : EXIT.usage;
-    const { code: failed, message } = failureOf(error, (await clusters())[0]?.server ?? '');
-    complain(`${called}: ${visible(redact(message))}\n`);
+    const { complaintOf } = await import('./complaint.ts');
+    const { code: failed, text } = complaintOf(error, (await clusters())[0]?.server ?? '');
+    complain(`${called}: ${text}\n`);
     return failed;
   } finally {
     await closeAll(await clusters());
@@ -246,6 +234,7 @@ const candidates = async (
   const subcommand = commands.find(({ name }) => name === operands[0]);
   const asked = askedWith(program, operands.slice(1));
   if (/^(-n|--namespace)$/.test(before.at(-1) ?? '')) {
+    const { BUILT_IN } = await import('../kubernetes/client/resource.ts');
     const { items } = await (await asked.cluster()).list({ type: BUILT_IN.namespaces });
     return items.map(({ metadata }) => metadata.name);
   }

@@ -3,8 +3,8 @@
  * A subcommand: one file below `commands/`, one line in its `index.ts`. It answers with data and with a page for
  * people made from the same data, so that `-o json` never tells another story; it prints nothing itself.
  *
- * What only its `run` needs and takes long to load, such as the schemas of our kinds, it imports there: help and completion
- * must not wait for it.
+ * Help and completion load every such file. So it describes the command, and `run` imports the work when it is called,
+ * usually from `../NAME/run.ts`. test/unit/cli/start.test.ts holds the files that may be loaded at the start.
  *
  *   export const version: Subcommand = {
  *     name: 'version',

@@ -76,7 +76,7 @@ const FORMATTING: Allowance = {
 
 /** These avoid a repetition by comparing two texts, whatever their wording. */
 const COMPARISONS: Allowance = {
-  'cli/commands/quorum.ts': 1,
+  'cli/quorum/run.ts': 1,
   'cli/doctor/databases.ts': 1,
   'execute/protocol/approval.ts': 2,
   'offline/scan/problem.ts': 4,

@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-import { decide, waitingNames } from '../decide.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 /** Says yes to an action that waits for a person. */
@@ -37,6 +36,6 @@ export const approve: Subcommand = {
       'for a Helm rollback: run helm as this account, and not as a temporary one',
     ],
   ],
-  run: (asked) => decide(asked, 'Approve'),
-  complete: waitingNames,
+  run: async (asked) => (await import('../decide.ts')).decide(asked, 'Approve'),
+  complete: async (asked) => (await import('../decide.ts')).waitingNames(asked),
 };

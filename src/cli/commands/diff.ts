@@ -1,15 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-import { waitingNames } from '../decide.ts';
-import { EXIT, Failure } from '../exit.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
-import type { Span } from '../page.ts';
-import { readDifference } from '../revert-difference.ts';
+import { DEFAULT_PLACE } from '../defaults.ts';
 import type { Subcommand } from '../subcommand.ts';
-
-const colored = (line: string): Span => {
-  if (line.startsWith('+')) return { good: line };
-  return line.startsWith('-') ? { bad: line } : line;
-};
 
 export const diff: Subcommand = {
   name: 'diff',
@@ -18,24 +9,6 @@ export const diff: Subcommand = {
   examples: [['Check a revert before you approve it', 'diff web-5f2c9a7d10 -n shop']],
   more: "They stay for up to a day after the revert, for correcting the manifest. You must be allowed to read the changed objects and the operator's Secret for reverts. The output may contain passwords.",
   options: [['--operator <namespace>', `namespace of the operator (default: ${DEFAULT_PLACE})`]],
-  run: async (asked) => {
-    const cluster = await asked.cluster();
-    const action = { namespace: cluster.namespace, name: asked.args[0]?.split('/').at(-1) ?? '' };
-    const read = await readDifference(
-      cluster,
-      String(asked.options['operator'] ?? DEFAULT_PLACE),
-      action,
-    );
-    if ('problem' in read) throw new Failure(EXIT.finding, read.problem);
-    return {
-      data: { objects: read.page.objects.map(({ kind, name, lines }) => ({ kind, name, lines })) },
-      print: (page) => {
-        for (const { kind, name, lines } of read.page.objects) {
-          page.line({ strong: `${kind} ${name}` }, { faint: ' (- before, + after the revert)' });
-          for (const line of lines ?? ['You may not read this object.']) page.line(colored(line));
-        }
-      },
-    };
-  },
-  complete: waitingNames,
+  run: async (asked) => (await import('../diff/run.ts')).runDiff(asked),
+  complete: async (asked) => (await import('../decide.ts')).waitingNames(asked),
 };

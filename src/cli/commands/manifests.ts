@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
+
+import { DEFAULT_NAME, DEFAULT_PLACE } from '../defaults.ts';
 import { EXIT, Failure } from '../exit.ts';
-import { DEFAULT_NAME, DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 const WHAT = ['approvals', 'collector', 'kinds', 'permissions', 'quorum'];

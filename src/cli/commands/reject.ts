@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-import { decide, waitingNames } from '../decide.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 /** Says no to an action that waits for a person. */
@@ -18,6 +17,6 @@ export const reject: Subcommand = {
     ['--request <id>', 'decide this request only, and fail if another one is pending'],
     ['--reason <text>', 'reason to record with the decision'],
   ],
-  run: (asked) => decide(asked, 'Reject'),
-  complete: waitingNames,
+  run: async (asked) => (await import('../decide.ts')).decide(asked, 'Reject'),
+  complete: async (asked) => (await import('../decide.ts')).waitingNames(asked),
 };

@@ -1,6 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-import { EXIT } from '../exit.ts';
-import { markdownOf, printReport } from '../report/text.ts';
 import type { Subcommand } from '../subcommand.ts';
 
 export const report: Subcommand = {
@@ -12,15 +10,5 @@ export const report: Subcommand = {
   ],
   more: 'It changes nothing. The exit code is 1 if a part of the record could not be read.',
   hasMarkdown: true,
-  run: async (asked) => {
-    const { readReport } = await import('../report/read.ts');
-    const read = await readReport(asked);
-    const { faults: _, ...data } = read;
-    return {
-      data,
-      code: data.missing.length > 0 ? EXIT.finding : EXIT.fine,
-      markdown: () => markdownOf(read),
-      print: (page) => printReport(page, read),
-    };
-  },
+  run: async (asked) => (await import('../report/run.ts')).runReport(asked),
 };

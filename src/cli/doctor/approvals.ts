@@ -6,8 +6,8 @@ import {
   admissionPlace,
   checkAdmissionPolicy,
 } from '../../control/change/approval/admission-policy.ts';
+import { DEFAULT_NAME } from '../defaults.ts';
 import { KINDS } from '../kinds.ts';
-import { DEFAULT_NAME } from '../operator-pages.ts';
 import type { Check } from './check.ts';
 import { applyCommand, installationOf } from './installation.ts';
 

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Reads how the operator was installed, so that the checks and their commands fit that installation. */
 import { textAt } from '../../kubernetes/objects/raw-json.ts';
+import { DEFAULT_NAME, DEFAULT_PLACE } from '../defaults.ts';
 import type { Installation } from '../manifests/permissions.ts';
-import { DEFAULT_NAME, DEFAULT_PLACE, operatorPods } from '../operator-pages.ts';
+import { operatorPods } from '../operator-pages.ts';
 import { newestOf, settingOf } from '../operator-pod.ts';
 import { installationOfPod, shardNamesOf } from '../shards.ts';
 import type { CheckContext } from './check.ts';

@@ -3,7 +3,8 @@
 import { SHARD_LABEL } from '../../base/domain/cluster/shards.ts';
 import { BUILT_IN, type KubeObject } from '../../kubernetes/client/resource.ts';
 import { at } from '../../kubernetes/objects/raw-json.ts';
-import { DEFAULT_NAME, OWN_PODS } from '../operator-pages.ts';
+import { DEFAULT_NAME } from '../defaults.ts';
+import { OWN_PODS } from '../operator-pages.ts';
 import { leaderlessShards, operatorSentence, operatorState } from '../operator-state.ts';
 import type { Check, CheckContext } from './check.ts';
 

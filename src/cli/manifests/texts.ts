@@ -4,7 +4,7 @@ import { customResourceDefinition } from '../../api/crd.ts';
 import { kinds } from '../../api/kinds.ts';
 import { admissionPlace, admissionSpecs } from '../../control/change/approval/admission-policy.ts';
 import { registered } from '../../control/registered.ts';
-import { DEFAULT_NAME, DEFAULT_PLACE } from '../operator-pages.ts';
+import { DEFAULT_NAME, DEFAULT_PLACE } from '../defaults.ts';
 import { COLLECTOR } from './collector.ts';
 import { permissionObjects } from './permissions.ts';
 

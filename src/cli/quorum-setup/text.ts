@@ -3,11 +3,11 @@
 import { quorumTargetSchema } from '../../api/quorum.ts';
 import { BUILT_IN, type ResourceType } from '../../kubernetes/client/resource.ts';
 import { otherPartsOf, systemOf } from '../../kubernetes/objects/stores/recognize.ts';
+import { DEFAULT_PLACE } from '../defaults.ts';
 import { quorumSets } from '../doctor/quorum-targets.ts';
 import { EXIT, Failure } from '../exit.ts';
 import { KINDS } from '../kinds.ts';
 import { written } from '../manifests/texts.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Asked } from '../subcommand.ts';
 import { actionsFor, setupOf } from './objects.ts';
 import { optionsOf, readObstacles } from './obstacles.ts';

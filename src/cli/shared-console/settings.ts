@@ -4,8 +4,8 @@ import { parseArgs } from 'node:util';
 import { durationMs } from '../../base/domain/text/duration.ts';
 import { LOG_LEVELS } from '../../base/instrumentation/log.ts';
 import { type Impersonation, isPersonsName } from '../../console/shared/identity.ts';
+import { DEFAULT_PLACE } from '../defaults.ts';
 import { EXIT, Failure } from '../exit.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
 import { consoleOptionsOf } from '../ui/options.ts';
 
 const one = (meaning: string) => ({ type: 'string', meaning }) as const;

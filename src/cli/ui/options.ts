@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The flags that `ui`, `demo --ui`, `backtest --ui` and `mcp` share. */
+
+import { DEFAULT_PLACE } from '../defaults.ts';
 import { EXIT, Failure } from '../exit.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Asked } from '../subcommand.ts';
 
 /** The flags, as a subcommand declares them. */

@@ -14,9 +14,9 @@ import { backtest, type Question, type Report } from '../../offline/backtest/bac
 import { placeOf } from '../../offline/backtest/past-cluster.ts';
 import { Tape } from '../../offline/backtest/tape.ts';
 import type { Cluster } from '../cluster.ts';
+import { DEFAULT_PLACE } from '../defaults.ts';
 import { gatherWhy } from '../gather-why.ts';
 import { findOnlyWatched } from '../only-watched.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
 import type { Answer } from '../subcommand.ts';
 import { LISTED, workloadNotFound, workloadTypeOf } from './kinds.ts';
 import type { ConsoleOptions } from './options.ts';

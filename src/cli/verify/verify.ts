@@ -13,7 +13,7 @@ import { isHealable } from '../../base/domain/cluster/workload-kinds.ts';
 import { registered } from '../../control/registered.ts';
 import { faultOf, faultPathOf, isAlwaysTrue } from '../../control/safety/evaluate-invariants.ts';
 import { textAt, textsAt } from '../../kubernetes/objects/raw-json.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
+import { DEFAULT_PLACE } from '../defaults.ts';
 import type { DocumentError, Written } from './documents.ts';
 import { findRivalries, type Imagined, meantBy } from './rivals.ts';
 

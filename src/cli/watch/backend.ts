@@ -6,7 +6,7 @@ import type { Backend } from '../../console/server.ts';
 import type { Watcher } from '../../offline/watch/watcher.ts';
 import type { Cluster } from '../cluster.ts';
 import { withClusterFlags } from '../cluster-flags.ts';
-import { DEFAULT_PLACE } from '../operator-pages.ts';
+import { DEFAULT_PLACE } from '../defaults.ts';
 import type { Asked } from '../subcommand.ts';
 import { liveBackend } from '../ui/live.ts';
 import type { OperatorLink } from '../ui/operator-link.ts';
