@@ -3,7 +3,7 @@
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { wholeMib } from '../../base/domain/text/format.ts';
 import { measureOf, withMeasures } from './evaluation.ts';
-import { isInsideHeap, ofGrowth, recentGrowth, type Step } from './near-limit.ts';
+import { APPROVAL_MS, isInsideHeap, ofGrowth, recentGrowth, type Step } from './near-limit.ts';
 import { withReclaimed } from './page-cache.ts';
 import { isNear, type Run } from './plateaus.ts';
 import type { TemplateState } from './templates.ts';
@@ -13,6 +13,8 @@ import { COUNTDOWN_STEP_MS } from './urgency.ts';
 const REPORTED = { aheadMs: 600_000, share: 0.92 } as const;
 /** Memory still rises if it has had a new high within this time, and two samples. */
 const RISING_MS = 30_000;
+/** Room of less than this fraction of the original limit is little. */
+const LITTLE_SHARE = 0.75;
 /** Growth that cannot be measured counts as this fraction of the limit per ms: a hundredth in an hour. */
 const SLOWEST_SHARE = 0.01 / 3_600_000;
 /** So much of the original limit in memory of an unknown kind is worth a word. */
@@ -31,6 +33,20 @@ const heldBytes = ({ sharedBytes }: Run, { memory }: Step): number =>
 export const hasPassed = ({ template }: Run, { memory, facts }: Step): boolean =>
   !facts.startedWithRoom && (memory.resident?.newestValue ?? 0) >= template.limitBytes;
 
+/** The trend needs minutes for a result, and a fast leak has none to spare. Returns 0 if the trend decides alone. */
+const risingRate = (run: Run, step: Step): number => {
+  const { gauge, limitBytes } = step.memory;
+  const isRising = gauge.newestSampleMs - run.high.atMs <= RISING_MS + 2 * gauge.sampleIntervalMs;
+  // A process that starts in its room loads faster than it grows later.
+  if (!isRising || step.facts.startedWithRoom) return 0;
+  const { bytesPerMs } = recentGrowth(step.memory);
+  const originalBytes = run.template.limitBytes;
+  // With little room, a request at the original limit would come too late.
+  const neededBytes = bytesPerMs * (APPROVAL_MS + step.replacementMs);
+  const isTight = limitBytes - originalBytes < Math.min(neededBytes, LITTLE_SHARE * originalBytes);
+  return isTight || heldBytes(run, step) >= originalBytes ? bytesPerMs : 0;
+};
+
 /**
  * Predicts the kill under the raised limit. It fires only when that is near, so that nobody is asked for nothing.
  * @param turns how many pods of the workload may have to be replaced in turn
@@ -43,12 +59,7 @@ export const forecastInRoom = (run: Run, step: Step, turns: number): Evidence =>
   const otherBytes = Math.max(0, gauge.newestValue - (resident ?? gauge).newestValue);
   run.sharedBytes = omits ? Math.min(run.sharedBytes, otherBytes) : 0;
   const forecasts = known.firing ? [withReclaimed(known, otherBytes - run.sharedBytes)] : [];
-  // The trend needs minutes for a result, and a fast leak has none to spare.
-  const isRising = gauge.newestSampleMs - run.high.atMs <= RISING_MS + 2 * gauge.sampleIntervalMs;
-  const isOutgrown = heldBytes(run, step) >= run.template.limitBytes;
-  // A process that starts in its room loads faster than it grows later.
-  const bytesPerMs =
-    isRising && isOutgrown && !step.facts.startedWithRoom ? recentGrowth(memory).bytesPerMs : 0;
+  const bytesPerMs = risingRate(run, step);
   if (bytesPerMs > 0) {
     const own = ofGrowth(step, bytesPerMs, Math.max(heldBytes(run, step), run.topBytes));
     forecasts.push(withMeasures(own, { horizonMs: measureOf(own, 'replacementMs') }));

@@ -22,8 +22,8 @@ export const NEAR_SHARE = 0.8;
 export const LEAST_SHARE = 0.4;
 /** In between, the kill must be this near: one sample to see it, one that may be late, and the time of a resize. */
 const NEAR_KILL = { samples: 2, ms: 30_000 } as const;
-/** A resize that needs approval is requested this much earlier. */
-const APPROVAL_MS = 300_000;
+/** What needs approval is requested this much earlier. */
+export const APPROVAL_MS = 300_000;
 /** Two samples show no interval yet. */
 const USUAL_INTERVAL_MS = 30_000;
 /** Memory rises if it is this fraction of the limit above everything that is older than one of the spans. */
