@@ -41,6 +41,8 @@ const ALONE: Readonly<Record<string, readonly string[]>> = {
     'test/scenario/partition-clients.long.test.ts',
     // It counts every lost request of a leak that kills within two minutes.
     'test/scenario/near-limit.long.test.ts',
+    // It counts every lost request of JVMs whose heaps fill within minutes.
+    'test/scenario/runtimes.long.test.ts',
     // A deadlock must be healed within two minutes, the start of a JVM included.
     'test/scenario/deadlocks.long.test.ts',
     // A second restart is refused when the first took more than a tenth of the pod's life.

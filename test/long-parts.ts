@@ -32,6 +32,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   replacement: { files: /^scenario\/replacement\./, tools: 'cluster' },
   leaks: { files: /^scenario\/(demo|left-alone)\./, tools: 'cluster' },
   'data-stores': { files: /^scenario\/(data-stores|near-limit)\./, tools: 'cluster' },
+  runtimes: { files: /^scenario\/runtimes\./, tools: 'cluster' },
   demo: { files: /^scenario\/(demo-scenarios|tutorial)\./, tools: 'cluster' },
   deadlocks: { files: /^scenario\/deadlocks\./, tools: 'cluster' },
   'dead-ends': { files: /^scenario\/dead-ends\./, tools: 'cluster' },

@@ -72,6 +72,7 @@ jobs:
           - replacement
           - leaks
           - data-stores
+          - runtimes
           - demo
           - deadlocks
           - dead-ends

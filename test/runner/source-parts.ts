@@ -12,7 +12,7 @@ export const SOURCE_PARTS: Readonly<Record<string, readonly string[]>> = {
   'src/analysis/concurrency': ['deadlocks'],
   'src/analysis/demand': ['surge'],
   'src/analysis/diagnosis': ['demo', 'scenario'],
-  'src/analysis/leaks': ['replacement', 'leaks', 'data-stores', 'data-stores'],
+  'src/analysis/leaks': ['replacement', 'leaks', 'data-stores', 'runtimes'],
   'src/analysis/quorum': ['partition'],
   'src/analysis/releases': ['demo', 'cluster'],
   'src/api': ['contract', 'cluster', 'upgrade'],

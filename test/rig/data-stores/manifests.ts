@@ -30,7 +30,7 @@ export const storeImage = (files: readonly TarEntry[] = [], name = IMAGE): Promi
     ],
   });
 
-const podSpec = (store: Server) => {
+export const podSpec = (store: Server) => {
   const { name, kind, init, command, env = {}, probe, limitMib, graceSeconds } = store;
   const mounted = Object.entries({ usr: '/usr', programs: join(cacheFolder(), 'toolchain') });
   const container = {

@@ -1,53 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 // Installs three ordinary services with the stock auto-instrumentation of their language, once, into the cache.
-import { existsSync } from 'node:fs';
-import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Program } from '../process-node/container-process.ts';
-import { cacheFolder, platform, shortHash } from '../toolchain/cache.ts';
 import { ensureDebianPackages } from '../toolchain/debian.ts';
-import { runCommand, runOrThrow } from '../toolchain/run-command.ts';
+import { COPY_JARS, type Command, installFolder } from '../toolchain/install-folder.ts';
+import { runCommand } from '../toolchain/run-command.ts';
 
 /** The languages, which are also the names of the images. */
 export type Language = 'java' | 'python' | 'node';
-
-type Command = readonly [file: string, ...args: string[]];
 
 /** Installs a Debian package unless the command works already. */
 const need = async (name: string, [file, ...args]: Command): Promise<void> => {
   if ((await runCommand(file, args)).code !== 0) await ensureDebianPackages([name]);
 };
 
-/** Copies the folder of a language into the cache, and runs the commands there unless its files are unchanged. */
-const install = async (language: Language, commands: readonly Command[]): Promise<string> => {
-  const source = join(import.meta.dirname, language);
-  const names = (await readdir(source)).sort();
-  const texts = await Promise.all(names.map((name) => readFile(join(source, name), 'utf8')));
-  const cwd = join(
-    cacheFolder(),
-    'deadlocks',
-    `${language}-${shortHash([texts, commands, platform])}`,
-  );
-  if (existsSync(join(cwd, 'installed'))) return cwd;
-  await rm(cwd, { recursive: true, force: true });
-  await cp(source, cwd, { recursive: true });
-  for (const [file, ...args] of commands) await runOrThrow(file, args, { cwd });
-  await writeFile(join(cwd, 'installed'), '');
-  return cwd;
-};
+const install = (language: Language, commands: readonly Command[]): Promise<string> =>
+  installFolder(join(import.meta.dirname, language), commands);
 
 const java = async (temporary: string): Promise<Program> => {
   await need('default-jdk-headless', ['javac', '-version']);
   await need('maven', ['mvn', '-version']);
   const folder = await install('java', [
-    [
-      'mvn',
-      '-q',
-      '-B',
-      'dependency:copy-dependencies',
-      '-DoutputDirectory=lib',
-      '-Dmdep.stripVersion',
-    ],
+    COPY_JARS,
     ['mv', 'lib/opentelemetry-javaagent.jar', '.'],
     ['javac', '-proc:none', '-cp', 'lib/*', 'Ledger.java'],
   ]);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Homeostat on a real node, installed as README.md says and then set to Auto. The first word of a namespace's name
 // decides who reports the memory of its containers besides metrics-server, so one cluster stands for three installations.
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { type Message, startReceivers } from '../../bench/heal/receivers.ts';
@@ -30,16 +30,24 @@ const startCollector = async (cluster: RealNodeCluster): Promise<void> => {
   await startNodeCollector(cluster, folder);
 };
 
+const targetsFile = ({ dir }: RealNodeCluster): string => join(dir, 'targets.json');
+
 const startScraping = async (cluster: RealNodeCluster) => {
-  const own = { source_labels: ['namespace'], regex: 'prometheus-.*|', action: 'keep' };
+  const own = {
+    source_labels: ['namespace'],
+    regex: `prometheus-.*|${UNWATCHED}|`,
+    action: 'keep',
+  };
   const job = { ...(await cadvisorJob(cluster)), metric_relabel_configs: [own] };
+  const files = [targetsFile(cluster)];
+  const pods = { job_name: 'pods', file_sd_configs: [{ files, refresh_interval: '5s' }] };
   return startPrometheus({
     host: cluster.hostIp,
-    config: { global: { scrape_interval: `${SAMPLE_SECONDS}s` }, scrape_configs: [job] },
+    config: { global: { scrape_interval: `${SAMPLE_SECONDS}s` }, scrape_configs: [job, pods] },
   });
 };
 
-export const startStage = async (images: readonly string[]) => {
+export const startStage = async (images: readonly string[], { hasCollector = true } = {}) => {
   const { cluster, shell } = await startTutorialCluster('near-limit', undefined, { weight: 20 });
   const ending = new AbortController();
   const prometheus = startScraping(cluster);
@@ -57,10 +65,16 @@ export const startStage = async (images: readonly string[]) => {
           --read-logs --prometheus ${url} --trust-prometheus
         helm install homeostat charts/homeostat -n homeostat-system --wait=legacy -f ${values} \\
           --set 'recommendedPolicy.mode=Auto,recommendedPolicy.excludeNamespaces={${UNWATCHED}},${notices}'`),
-      startCollector(cluster),
+      hasCollector && startCollector(cluster),
       ...images.map((image) => cluster.importImage(image)),
     ]);
-    return { cluster, shell, messages, stop };
+    /** Replaces the pods that Prometheus scrapes, which are given in the format of its file discovery. */
+    const scrape = async (targets: readonly object[]): Promise<void> => {
+      const file = targetsFile(cluster);
+      await writeFile(`${file}.new`, JSON.stringify(targets));
+      await rename(`${file}.new`, file);
+    };
+    return { cluster, shell, messages, prometheusUrl: url, scrape, stop };
   } catch (error) {
     await stop();
     throw error;

@@ -3,7 +3,7 @@
 // Program leaking-programs is several small web servers in one: its argument says which. They serve
 // tests of the operator, and lose no request when their pod goes.
 //
-//	leaking-programs goroutines|garbage|reports|flat|names
+//	leaking-programs goroutines|garbage|reports|flat|names|follower
 package main
 
 import (
@@ -24,6 +24,7 @@ var programs = map[string]func() string{
 	"reports":    countSale,
 	"flat":       func() string { return "nothing is kept" },
 	"names":      lookUpName,
+	"follower":   renderPage,
 }
 
 const (
