@@ -7,6 +7,11 @@ import { parseQuantity } from '../../base/domain/text/quantity-text.ts';
 import { isSidecar } from './pod-facts.ts';
 import { at, listAt, textAt } from './raw-json.ts';
 
+export const containerStatus = (pod: unknown, name: string): unknown =>
+  ['containerStatuses', 'initContainerStatuses']
+    .flatMap((list) => listAt(pod, 'status', list))
+    .find((each) => textAt(each, 'name') === name);
+
 /** @param raised returns the amount that a container is about to get, or 0 */
 export const countedTotal = (
   pod: unknown,
@@ -24,21 +29,17 @@ export const countedTotal = (
       amountIn(at(status, 'resources', field)),
       field === 'requests' ? amountIn(at(status, 'allocatedResources')) : 0,
     );
-  const amountOf = (kind: 'container' | 'initContainer', spec: unknown): number => {
-    const name = textAt(spec, 'name');
-    const statuses = listAt(pod, 'status', `${kind}Statuses`);
-    const status = statuses.find((each) => textAt(each, 'name') === name);
-    return Math.max(inForce(spec, status), raised(name));
-  };
+  const amountOf = (spec: unknown, name = textAt(spec, 'name')): number =>
+    Math.max(inForce(spec, containerStatus(pod, name)), raised(name));
 
   // An init container runs beside the sidecars before it, and counts for the whole life of the pod.
   let [running, starting] = [0, 0];
   for (const spec of listAt(pod, 'spec', 'initContainers')) {
-    const amount = amountOf('initContainer', spec);
+    const amount = amountOf(spec);
     if (isSidecar(spec)) running += amount;
     else starting = Math.max(starting, running + amount);
   }
-  for (const spec of listAt(pod, 'spec', 'containers')) running += amountOf('container', spec);
+  for (const spec of listAt(pod, 'spec', 'containers')) running += amountOf(spec);
   const total = at(pod, 'spec', 'resources', field, resource)
     ? inForce(at(pod, 'spec'), at(pod, 'status'))
     : Math.max(running, starting);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /** Chooses between a resize in place and a change of the template. */
 import { isUndoneByAbort } from '../../../../base/domain/cluster/workload-kinds.ts';
-import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { containerStatus } from '../../../../kubernetes/objects/pod-total.ts';
+import { at } from '../../../../kubernetes/objects/raw-json.ts';
 import type { Objection } from '../../../safety/gathered-facts.ts';
 import { ownerOf } from '../../diagnose/limits/edit.ts';
 import {
@@ -10,6 +11,7 @@ import {
   inTemplate,
   oomRunMs,
   resourceOf,
+  restartsOnResize,
 } from '../../diagnose/limits/target.ts';
 import type { ActionVariant } from '../../execute/action.ts';
 import type { Params, RaiseLimitFacts } from './params.ts';
@@ -22,18 +24,11 @@ const BRIEF_RUN_MS = 30_000;
 /** Says why the container cannot be resized in its running pod; `null` if it can. */
 export const whyNotInPlace = (facts: RaiseLimitFacts): string | null => {
   const { rawTarget, container, history, sinceMs = 0 } = facts;
-  const status = ['containerStatuses', 'initContainerStatuses']
-    .flatMap((list) => listAt(rawTarget, 'status', list))
-    .find((each) => textAt(each, 'name') === container);
   // Only a kubelet that can resize pods reports a container's resources in its status.
-  if (at(status, 'resources') === undefined)
+  if (at(containerStatus(rawTarget, container), 'resources') === undefined)
     return 'its kubelet cannot resize pods, which needs Kubernetes 1.33 or later';
-  const wouldRestart = listAt(inPod(facts)?.spec, 'resizePolicy').some(
-    (each) =>
-      textAt(each, 'resourceName') === resourceOf(facts) &&
-      textAt(each, 'restartPolicy') !== 'NotRequired',
-  );
-  if (wouldRestart) return 'its `resizePolicy` would restart it without a replacement';
+  if (restartsOnResize(inPod(facts)?.spec, resourceOf(facts)))
+    return 'its `resizePolicy` would restart it without a replacement';
   // A resize that was sent and then refused during this failure would only be refused again.
   const refused = history.find(
     ({ action, reason, createdAtMs, actedAtMs }) =>

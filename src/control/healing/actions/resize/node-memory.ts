@@ -201,17 +201,11 @@ const memoryOfPod = (facts: Facts, pod: unknown): PodMemory => {
 /** Returns by how many bytes the target's request can rise before the kubelet defers the resize. */
 const unrequestedBytes = (facts: Facts, allocatable: number): number => {
   const { rawTarget, container } = facts;
-  const requestOf = (pod: unknown): number =>
-    countedTotal(pod, REQUESTS, (name) =>
-      Math.max(
-        0,
-        ...resizesOf(facts, pod).map((each) =>
-          each?.raisesRequest && isOpen(each.record) && each.record.spec.target.container === name
-            ? each.toBytes
-            : 0,
-        ),
-      ),
-    );
+  const requestOf = (pod: unknown): number => {
+    const open = resizesOf(facts, pod).filter((each) => each?.raisesRequest && isOpen(each.record));
+    const to = new Map(open.map((each) => [each?.record.spec.target.container, each?.toBytes]));
+    return countedTotal(pod, REQUESTS, (name) => to.get(name) ?? 0);
+  };
   // A large init container may already cover a part of the rise. So take a rise that is too large, less its excess.
   const tooLarge = (memoryOf(facts).limitBytes ?? 0) + allocatable;
   const own = countedTotal(rawTarget, REQUESTS, (name) => (name === container ? tooLarge : 0));

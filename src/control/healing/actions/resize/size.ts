@@ -2,8 +2,9 @@
 /** The current and the new memory limit of a container. */
 import { z } from 'zod';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
-import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
-import { isGuaranteed } from '../../diagnose/limits/target.ts';
+import { containerStatus } from '../../../../kubernetes/objects/pod-total.ts';
+import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { inPod, isGuaranteed, restartsOnResize } from '../../diagnose/limits/target.ts';
 import type { ActionFacts, Intent } from '../../execute/action.ts';
 
 const MIB = 2 ** 20;
@@ -41,47 +42,20 @@ export const resizeParams = z
 /** The field `resize` of a step. */
 export type ResizeParams = z.output<typeof resizeParams>;
 
-/** The memory of one container. */
-export interface ContainerMemory {
-  /** JSON pointer to the container in the pod. */
-  readonly pointer: string;
-  /** The container's limit as written in the pod spec. */
-  readonly limitText: string;
-  /** `null` if the container has no limit of its own. */
-  readonly limitBytes: number | null;
-  /** The actual limit that the kubelet reports; `null` if it reports none. */
-  readonly actualBytes: number | null;
-  /** Whether its `resizePolicy` restarts it when its memory changes. */
-  readonly wouldRestart: boolean;
-}
-
 /** The memory limit in a container's spec or status, or in the spec of a whole pod; empty if there is none. */
 const limitOf = (holder: unknown): string => textAt(holder, 'resources', 'limits', 'memory');
 
 /** Reads the memory of a container, or of a native sidecar, from a raw pod. */
-export const memoryOf = ({
-  rawTarget,
-  container,
-}: Pick<ActionFacts, 'rawTarget' | 'container'>): ContainerMemory => {
-  const isTarget = (each: unknown): boolean => textAt(each, 'name') === container;
-  // The prefix of the field names: `containers` and `containerStatuses`, or their `init` forms for a sidecar.
-  const kind = listAt(rawTarget, 'spec', 'initContainers').some(isTarget)
-    ? 'initContainer'
-    : 'container';
-  const specs = listAt(rawTarget, 'spec', `${kind}s`);
-  const spec = specs.find(isTarget);
+export const memoryOf = (facts: Pick<ActionFacts, 'rawTarget' | 'container'>) => {
+  const { spec, pointer = '' } = inPod(facts) ?? {};
   return {
-    pointer: `/spec/${kind}s/${specs.indexOf(spec)}`,
+    pointer,
     limitText: limitOf(spec),
+    /** `null` if the container has no limit of its own. */
     limitBytes: parseQuantity(limitOf(spec)) || null,
-    actualBytes: parseQuantity(
-      limitOf(listAt(rawTarget, 'status', `${kind}Statuses`).find(isTarget)),
-    ),
-    wouldRestart: listAt(spec, 'resizePolicy').some(
-      (each) =>
-        textAt(each, 'resourceName') === 'memory' &&
-        textAt(each, 'restartPolicy') !== 'NotRequired',
-    ),
+    /** The limit that the kubelet reports; `null` if it reports none. */
+    actualBytes: parseQuantity(limitOf(containerStatus(facts.rawTarget, facts.container))),
+    wouldRestart: restartsOnResize(spec, 'memory'),
   };
 };
 

@@ -9,7 +9,7 @@ import type { TrialSpec } from '../../../../base/domain/actions/trial.ts';
 import { collectionOf } from '../../../../base/domain/cluster/workload-kinds.ts';
 import { parseQuantity } from '../../../../base/domain/text/quantity-text.ts';
 import { observedPod } from '../../../../kubernetes/objects/pod-facts.ts';
-import { at, textAt } from '../../../../kubernetes/objects/raw-json.ts';
+import { at, listAt, textAt } from '../../../../kubernetes/objects/raw-json.ts';
 import { SCALERS } from '../../../../kubernetes/objects/replica-owner.ts';
 import { containerIn, templateOf } from './edit.ts';
 import { RESOURCES, type Resource } from './resources.ts';
@@ -83,7 +83,14 @@ export const resourceOf = ({ params, trial }: Pick<LimitFacts, 'params' | 'trial
 };
 
 /** Finds the container in the pod's spec. */
-export const inPod = ({ rawTarget, container }: LimitFacts) => containerIn(rawTarget, container);
+export const inPod = ({ rawTarget, container }: Pick<LimitFacts, 'rawTarget' | 'container'>) =>
+  containerIn(rawTarget, container);
+
+export const restartsOnResize = (container: unknown, resource: Resource): boolean =>
+  listAt(container, 'resizePolicy').some(
+    (each) =>
+      textAt(each, 'resourceName') === resource && textAt(each, 'restartPolicy') !== 'NotRequired',
+  );
 
 /** Finds the container in the workload's pod template. */
 export const inTemplate = ({ read, container }: LimitFacts) =>
