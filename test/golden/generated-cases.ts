@@ -126,10 +126,12 @@ const leakHistory = (): void => {
   const hidden: Run = {
     lengthMs: 20 * MINUTE_MS,
     memory: () => 0.85,
-    heap: {
-      gauge: 'jvm.memory.used_after_last_gc',
-      at: (ageMs) => 0.1 + (0.62 * ageMs) / (20 * MINUTE_MS),
-    },
+    heap: [
+      {
+        gauge: 'jvm.memory.used_after_last_gc',
+        at: (ageMs) => 0.1 + (0.62 * ageMs) / (20 * MINUTE_MS),
+      },
+    ],
     facts: { heapCeiling: { setting: '-Xmx', bytes: 0.75 * LIMIT_BYTES } },
   };
   playRuns([bursty, bursty, warming, hidden], { sampleMs: 10_000 });

@@ -15,6 +15,7 @@ import { Ceilings } from './ceilings.ts';
 import { FullHeaps } from './full-heaps.ts';
 import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
+import { LiveHeaps } from './live-heap.ts';
 import { boundMemoryLeakParams, DEFAULTS, memoryLeakParams } from './params.ts';
 import { givingRoom } from './room.ts';
 import { afterStartup } from './startup.ts';
@@ -70,7 +71,9 @@ const bound = defineDetector({
     const { resolution, horizon } = params;
     const withRoom = (trend: BoundDetector): BoundDetector => {
       const isTimed = (resolution ?? horizon) !== undefined;
-      const tested = new Verdicts(trend, { givesRoom: params.room !== undefined, isTimed });
+      const givesRoom = params.room !== undefined;
+      // A heap fills whatever the working set does, so it overrules the test for a cache.
+      const tested = new LiveHeaps(new Verdicts(trend, { givesRoom, isTimed }));
       return params.room ? givingRoom(tested, trigger, params.room === 'AfterApproval') : tested;
     };
     if (resolution === undefined) {

@@ -3,6 +3,7 @@
 
 import { z } from 'zod';
 import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
+import { HEAP_RUNTIMES, type HeapRuntime } from '../../base/domain/cluster/heap-ceiling.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { median } from '../../theory/series/quantile.ts';
 import type { Use } from '../core/stores.ts';
@@ -16,6 +17,8 @@ import { servedBy } from '../requests/read-ledger.ts';
 const WINDOW_MS = 60_000;
 /** The median of fewer requests is chance. */
 const MIN_REQUESTS = 5;
+/** So are fewer errors. */
+const MIN_ERRORS = 3;
 
 /** A missing value is unknown. */
 export const workSchema = z.object({
@@ -23,24 +26,50 @@ export const workSchema = z.object({
   requestsPerSecond: z.number().optional(),
   /** The median duration of the pod's requests. */
   latencyMs: z.number().optional(),
+  errorShare: z.number().optional(),
+  /** The fraction of the heap that survived the last collection. */
+  heapShare: z.number().optional(),
 });
 export type Work = z.output<typeof workSchema>;
 
 const coresOf = (use: Use, facts: ContainerFacts, nowMs: UnixMs): number | undefined => {
   const { pod, container } = facts.ref;
   const counter = { entity: containerEntity(pod.uid, container), quantity: 'container.cpu.time' };
-  const rate = use(MetricView).rate(counter, { fromMs: nowMs - WINDOW_MS, toMs: nowMs });
-  if (rate.known) return rate.perSecond;
+  for (const windowMs of [WINDOW_MS, 2 * WINDOW_MS]) {
+    const rate = use(MetricView).rate(counter, { fromMs: nowMs - windowMs, toMs: nowMs });
+    if (rate.known) return rate.perSecond;
+  }
   return podLevels({ use, containers: [facts] }, 'container.cpu.usage', nowMs).find(
     (each) => each.container === container,
   )?.value;
 };
 
+/** Reads the newest sample of a run's heap. A JVM reports the size of its heap too, so it need not declare it. */
+export const readHeap = (use: Use, facts: ContainerFacts, nowMs: UnixMs) => {
+  const { heapCeiling, startedAtMs } = facts;
+  const runtime: HeapRuntime = HEAP_RUNTIMES[heapCeiling?.setting ?? '-Xmx'];
+  // Some collectors report zeros between two cycles.
+  const poolsOf = (gauge: string) =>
+    podLevels({ use, containers: [facts] }, gauge, nowMs)
+      .filter(({ attributes }) => attributes.get('jvm.memory.type') !== 'non_heap')
+      .filter(({ timeMs, value }) => value > 0 && timeMs >= (startedAtMs ?? Infinity));
+  const pools = runtime.heapGauge ? poolsOf(runtime.heapGauge) : [];
+  if (pools.length === 0) return undefined;
+  // What survives must fit into the old generation, which is the largest pool. The limits of ZGC's pools overlap.
+  const limits = poolsOf('jvm.memory.limit').map(({ value }) => value);
+  const sizeBytes = limits.length > 0 ? Math.max(...limits) : heapCeiling?.bytes;
+  if (sizeBytes === undefined) return undefined;
+  const timeMs = Math.max(...pools.map((each) => each.timeMs));
+  const bytes = pools.reduce((sum, { value }) => sum + value, 0);
+  return { timeMs, bytes, sizeBytes, includesGarbage: runtime.includesGarbage === true };
+};
+
 /** Reads the work of the last minute. */
 export const readWork = (use: Use, facts: ContainerFacts, nowMs: UnixMs): Work => {
-  const cores = coresOf(use, facts, nowMs);
+  const heap = readHeap(use, facts, nowMs);
+  const own = { cores: coresOf(use, facts, nowMs), heapShare: heap && heap.bytes / heap.sizeBytes };
   const account = use(RequestLedger).find(facts.ref.pod.uid);
-  if (!account) return { cores };
+  if (!account) return own;
   const window = { fromMs: nowMs - WINDOW_MS, toMs: nowMs };
   const recent = servedBy([account], window);
   // A rare scrape may have reported little of the last minute yet.
@@ -48,37 +77,36 @@ export const readWork = (use: Use, facts: ContainerFacts, nowMs: UnixMs): Work =
     recent && recent.requests >= MIN_REQUESTS
       ? recent
       : servedBy([account], { fromMs: nowMs - 2 * WINDOW_MS, toMs: nowMs });
-  if (served === null) return { cores };
-  const { requests, duration } = served;
+  if (served === null) return own;
+  const { requests, errors, duration } = served;
   const heard = { fromMs: facts.podCreatedAtMs, untilMs: nowMs };
   return {
-    cores,
+    ...own,
+    errorShare: errors === null ? undefined : errors < MIN_ERRORS ? 0 : errors / requests,
     requestsPerSecond: observedRate([account], window, heard).perSecond ?? undefined,
     latencyMs: requests >= MIN_REQUESTS ? (duration.p50 ?? undefined) : undefined,
   };
 };
 
-/** The medians, which a start-up or a short job does not move. */
-export const usualWork = (samples: readonly Work[]): Work => {
-  const usual = (name: keyof Work): number | undefined => {
-    const values = samples.flatMap((each) => each[name] ?? []);
-    return values.length === 0 ? undefined : median(Float64Array.from(values));
-  };
-  return {
-    cores: usual('cores'),
-    requestsPerSecond: usual('requestsPerSecond'),
-    latencyMs: usual('latencyMs'),
-  };
-};
+/** The medians, which a start-up or a short job does not move. The last sample may already be from the plateau. */
+export const usualWork = (samples: readonly Work[]): Work =>
+  Object.fromEntries(
+    workSchema.keyof().options.flatMap((name) => {
+      const values = samples.flatMap((each) => each[name] ?? []);
+      if (values.length > 1) values.pop();
+      return values.length === 0 ? [] : [[name, median(Float64Array.from(values))]];
+    }),
+  );
 
 /** A value has risen if it exceeds the former one by a factor, and by an amount that matters. */
 const RISES = {
   busier: { factor: 2, least: 0.1 },
   muchBusier: { factor: 3, least: 0.25 },
   slower: { factor: 3, least: 50 },
+  failing: { factor: 3, least: 0.05 },
 } as const;
-/** With more traffic than this, requests may simply queue. */
-const SAME_TRAFFIC = 1.25;
+/** Up to this factor, traffic or CPU use is the same. With more traffic, requests may simply queue. */
+const SAME = 1.25;
 /** A pod with less than this share of some work has next to none. */
 const RESTING_SHARE = 0.25;
 
@@ -86,20 +114,20 @@ const hasRisen = (kind: keyof typeof RISES, before = Number.NaN, now = Number.Na
   now > Math.max(RISES[kind].factor * before, before + RISES[kind].least);
 
 /** How a pod works worse than before, beyond what more traffic explains. */
-export interface Strain {
-  readonly isBusier: boolean;
-  readonly isMuchBusier: boolean;
-  readonly isSlower: boolean;
-}
-
-export const strainOf = (before: Work, now: Work): Strain => {
+export const strainOf = (before: Work, now: Work) => {
   const [former = 0, present = 0] = [before.requestsPerSecond, now.requestsPerSecond];
   const traffic = present > former ? present / former : 1;
   const cores = (now.cores ?? Number.NaN) / traffic;
+  // The count of a minute varies by chance.
+  const isSame = present - 2 * Math.sqrt((1_000 * present) / WINDOW_MS) <= SAME * former;
+  const isSlower = isSame && hasRisen('slower', before.latencyMs, now.latencyMs);
   return {
     isBusier: hasRisen('busier', before.cores, cores),
     isMuchBusier: hasRisen('muchBusier', before.cores, cores),
-    isSlower: traffic <= SAME_TRAFFIC && hasRisen('slower', before.latencyMs, now.latencyMs),
+    isSlower,
+    isFailing: isSame && hasRisen('failing', before.errorShare, now.errorShare),
+    /** Collecting garbage takes CPU time, and waiting for a backend does not. */
+    isWaiting: isSlower && cores <= SAME * (before.cores ?? Number.NaN),
   };
 };
 

@@ -176,7 +176,10 @@ export const SOURCES: readonly Source[] = [
     exporter: 'Micrometer',
     subject: SCRAPED,
     labels: {},
-    series: { 'jvm.memory.used_after_last_gc': 'jvm_gc_live_data_size_bytes' },
+    series: {
+      'jvm.memory.used_after_last_gc': 'jvm_gc_live_data_size_bytes',
+      'jvm.memory.limit': 'jvm_gc_max_data_size_bytes',
+    },
   },
   {
     id: 'node-heap',

@@ -6,22 +6,23 @@ import type { Json } from '../../soak/cluster/objects.ts';
 import { leakStage } from './leak-stage.ts';
 import { SERVICES, WEB } from './revert-stage.ts';
 
-const USUAL = { cores: 0.05, seconds: 0.02, perSecond: 5, exits: false, exitCode: 3 };
+const USUAL = { cores: 0.05, seconds: 0.02, perSecond: 5, fails: 0, exits: false, exitCode: 3 };
 type Work = Partial<typeof USUAL>;
 const BOUNDS = [0.01, 0.025, 0.1, 0.5, 1, 2.5, 5];
 
 const metricsOf = ({ name, object }: RunningPod, work: typeof USUAL, nowMs: number) => {
   const timeUnixNano = `${nowMs}000000`;
-  const count = 10 * work.perSecond;
+  const failed = Math.round(10 * work.perSecond * work.fails);
   const bucket = BOUNDS.findIndex((bound) => work.seconds <= bound);
-  const requests = {
+  const requests = (count: number, intValue: number) => ({
+    attributes: [{ key: 'http.response.status_code', value: { intValue } }],
     timeUnixNano,
     startTimeUnixNano: `${nowMs - 10_000}000000`,
     count,
     sum: count * work.seconds,
     explicitBounds: BOUNDS,
     bucketCounts: [...BOUNDS, Infinity].map((_, index) => (index === bucket ? count : 0)),
-  };
+  });
   const attributes = Object.entries({
     'k8s.namespace.name': WEB.namespace,
     'k8s.pod.name': name,
@@ -30,7 +31,8 @@ const metricsOf = ({ name, object }: RunningPod, work: typeof USUAL, nowMs: numb
     'service.name': 'web',
   }).map(([key, stringValue]) => ({ key, value: { stringValue } }));
   const gauge = { dataPoints: [{ timeUnixNano, asDouble: work.cores }] };
-  const histogram = { aggregationTemporality: 1, dataPoints: [requests] };
+  const dataPoints = [requests(10 * work.perSecond - failed, 200), requests(failed, 503)];
+  const histogram = { aggregationTemporality: 1, dataPoints };
   const metrics = [
     { name: 'container.cpu.usage', unit: '{cpu}', gauge },
     { name: 'http.server.request.duration', unit: 's', histogram },
@@ -79,7 +81,7 @@ describe('a heap of a fixed size', () => {
   it('is replaced when it thrashes, and the next one before it does', async () => {
     const { stage, until } = await working(FIXED_HEAP, thrashes);
     expect(await until(760)).toEqual({ evictions: 1, requests: 0, kills: 0 });
-    expect(await until(1_200)).toEqual({ evictions: 2, requests: 0, kills: 0 });
+    expect(await until(1_170)).toEqual({ evictions: 2, requests: 0, kills: 0 });
     expect(stage.records.map(({ spec }) => 'thrashingMs' in spec.cause.measures)).toEqual([
       true,
       false,
@@ -92,7 +94,11 @@ describe('a heap of a fixed size', () => {
     { fails: 'exits', work: { exits: true }, exits: 1 },
   ])('is replaced if it $fails after it was given room', async ({ work, exits }) => {
     const played = await working({ replicas: 1, top: 0.9, ...ROOM }, from(460, work));
-    expect(await played.until(900)).toMatchObject({ evictions: 1, requests: 0, kills: 0 });
+    expect(await played.until(exits ? 900 : 840)).toMatchObject({
+      evictions: 1,
+      requests: 0,
+      kills: 0,
+    });
     expect(played.stage.records[0].spec.action).toHaveProperty('resize');
     expect(played.exits).toHaveLength(exits);
   });
@@ -129,16 +135,39 @@ describe('a heap of a fixed size', () => {
     expect(stage.records).toEqual([]);
   });
 
-  it.each([
-    { replicas: 2, reasons: [] },
-    { replicas: 1, reasons: ['NoContrast'] },
-  ])('is not restarted for slow requests alone, with $replicas replicas', async (each) => {
-    const slow = from(FULL_S, { seconds: 2 });
-    const { stage, until } = await working({ ...FIXED_HEAP, replicas: each.replicas }, slow);
+  it('is not restarted for slow requests that use no more CPU, since they wait for something', async () => {
+    const { stage, until } = await working(FIXED_HEAP, from(FULL_S, { seconds: 2 }));
+    await until(900);
+    expect(stage.records).toEqual([]);
+  });
+
+  it('asks if all replicas fail requests from their plateau on, and is no cache', async () => {
+    const options = { replicas: 2, top: 0.9, approves: false, ...ROOM };
+    const { stage, until } = await working(options, from(FULL_S, { fails: 0.35 }));
     expect(await until(900)).toMatchObject({ evictions: 0 });
-    expect(reasonsOf(stage)).toEqual(each.reasons);
+    expect(new Set(reasonsOf(stage))).toEqual(new Set(['NoContrast']));
+    expect(stage.incident?.state).not.toBe('Resolved');
     expect(stage.incident?.expectedKill).toBeUndefined();
   });
+
+  it.each([
+    { others: 0, evictions: 1 },
+    { others: 0.35, evictions: 0 },
+  ])(
+    'that fails requests has $evictions evictions if $others of them fail with less memory',
+    async ({ others, evictions }) => {
+      const shareAt = (ageS: number, { podIndex }: Json) =>
+        0.2 + (podIndex === 0 ? Math.min(ageS, FULL_S) / 1_000 : 0);
+      const { stage, until } = await working(
+        { replicas: 2, shareAt, approves: false },
+        (ageS, pod) => {
+          const isFull = pod === stage.cluster.podsOf('web')[0];
+          return ageS < FULL_S ? {} : { fails: isFull ? 0.35 : others };
+        },
+      );
+      expect(await until(650)).toEqual({ evictions, requests: 0, kills: 0 });
+    },
+  );
 
   it('asks if it only uses more CPU, as a job would', async () => {
     const { stage, until } = await working(FIXED_HEAP, from(FULL_S, { cores: 0.9 }));

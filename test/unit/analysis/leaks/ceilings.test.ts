@@ -126,7 +126,7 @@ describe('the heap after collection', () => {
   const withHeap = (minutes: number, gauge: string, at: (ageMs: number) => number): Run => ({
     lengthMs: minutes * MINUTE_MS,
     memory: rising(0.9, 5),
-    heap: { gauge, at },
+    heap: [{ gauge, at }],
     ...(gauge === JVM_HEAP ? JVM : declaring('--max-old-space-size', 0.75)),
   });
   /** Garbage fills half of the free heap, and is collected every 70 s. */
@@ -143,6 +143,26 @@ describe('the heap after collection', () => {
       expect(leftMs).toBeGreaterThanOrEqual(IN_TIME_MS);
       expect(leftMs).toBeLessThan(0.4 * minutes * MINUTE_MS);
     }
+  });
+
+  it.each([
+    ['no manifest declares', { facts: {} }, 0.55],
+    ['is only the old generation of a declared heap', JVM, 0.5],
+  ])('fills a size that %s', (_, facts, size) => {
+    const live = rising(0.96 * size, 20);
+    // Some collectors report a zero now and then.
+    const heap = [
+      { gauge: JVM_HEAP, at: (ageMs: number) => (ageMs % 210_000 === 0 ? 0 : live(ageMs)) },
+      { gauge: 'jvm.memory.limit', at: () => size },
+    ];
+    const [leftMs] = timesLeft({
+      lengthMs: 20 * MINUTE_MS,
+      memory: rising(0.6, 5),
+      heap,
+      ...facts,
+    });
+    expect(leftMs).toBeGreaterThanOrEqual(IN_TIME_MS);
+    expect(leftMs).toBeLessThan(8 * MINUTE_MS);
   });
 
   it.each<[string, string, (ageMs: number) => number]>([

@@ -23,7 +23,7 @@ export const TRIGGER = {
 export interface Run {
   readonly lengthMs: number;
   readonly memory: (ageMs: number) => number;
-  readonly heap?: { readonly gauge: string; readonly at: (ageMs: number) => number };
+  readonly heap?: readonly { readonly gauge: string; readonly at: (ageMs: number) => number }[];
   /** The container ends for this reason if its pod is not replaced; missing: the pod is deleted. */
   readonly endsWith?: string;
   readonly isStopped?: boolean;
@@ -59,7 +59,7 @@ export const batchOf = (
   const { quantity = 'container.memory.working_set' } = options;
   const claim = { podUid, container: 'web' };
   const series = { claim, scope: 'container', attributes: [], sender: '', instance: '' } as const;
-  const metrics = (run.heap === undefined ? [] : [run.heap]).map(
+  const metrics = (run.heap ?? []).map(
     ({ gauge, at }): MetricPoint => ({
       kind: 'level',
       timeMs,
