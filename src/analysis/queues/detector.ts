@@ -162,7 +162,9 @@ class BacklogWatch implements Watch {
     const waitMs = overdue.find(({ isOvertaken }) => !isOvertaken)?.stoodMs;
     if (waitMs && !mayBeLimited(queue, now, waitMs)) return firing(queue, now, { state, waitMs });
     const lag = now.waiting > 0 ? lagging(queue, now, allowedMs, wasFiring) : undefined;
-    if (lag === 'firing') return firing(queue, now, { state: 'slow', waitMs: now.waitMs });
+    // The sum also grows by a partition that is about to count as stuck.
+    if (lag === 'firing' && !standing.some(({ isOvertaken }) => isOvertaken))
+      return firing(queue, now, { state: 'slow', waitMs: now.waitMs });
     if (lag === undefined && standing.length === 0 && !now.isGone) return undefined;
     const suspected = firing(queue, now, { state, waitMs: standing[0]?.stoodMs ?? 0 });
     return { ...suspected, state: 'suspect' as const };

@@ -61,12 +61,13 @@ export const standstillsOf = (queue: PolledQueue, isIdle: boolean): readonly Sta
   const nowMs = queue.newest?.atMs ?? 0;
   const movedMs = Math.max(...topics.map(({ finished }) => finished.atMs));
   // A consumer reads its partitions in turn, so one is overtaken only by messages that are newer than its own.
-  const overtakenMs = Math.min(
-    movedMs,
-    ...partitions.flatMap(({ finished }) =>
-      movedMs - finished.atMs <= RECENT_MS ? finished.arrivedMs : [],
-    ),
-  );
+  const overtakenMs = (fromMs: UnixMs): UnixMs =>
+    Math.min(
+      movedMs,
+      ...partitions.flatMap(({ finished }) =>
+        finished.atMs > Math.max(fromMs, movedMs - RECENT_MS) ? finished.arrivedMs : [],
+      ),
+    );
   const left = new Set(topics.filter(({ isLeft }) => isLeft).map(({ newest }) => newest.topic));
   const together = topics.flatMap((part) => {
     const fromMs = countedFromMs(part, isIdle);
@@ -74,7 +75,7 @@ export const standstillsOf = (queue: PolledQueue, isIdle: boolean): readonly Sta
   });
   const alone = [...topics, ...partitions].flatMap((part) => {
     const fromMs = countedFromMs(part, part.newest.messages >= STANDSTILL.arrivals);
-    return fromMs ? { part, stoodMs: overtakenMs - fromMs, isOvertaken: true } : [];
+    return fromMs ? { part, stoodMs: overtakenMs(fromMs) - fromMs, isOvertaken: true } : [];
   });
   return [...together, ...alone]
     .filter(({ part, stoodMs }) => stoodMs > 0 && !left.has(part.newest.topic))
