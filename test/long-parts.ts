@@ -45,6 +45,7 @@ export const PARTS: Readonly<Record<string, Part>> = {
   surge: { files: /^scenario\/(surge|spike|worker-pool|prometheus)\./, tools: 'cluster' },
   rules: { files: /^scenario\/rules\./, tools: 'gitops' },
   growth: { files: /^scenario\/growth\./ },
+  kafka: { files: /^scenario\/kafka\./ },
   llama: { files: /^scenario\/llama\./ },
   scenario: { files: /^scenario\//, tools: 'cluster' },
   rig: { files: /^rig\//, tools: 'cluster' },

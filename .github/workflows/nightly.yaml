@@ -85,6 +85,7 @@ jobs:
           - surge
           - rules
           - growth
+          - kafka
           - llama
           - scenario
           - rig

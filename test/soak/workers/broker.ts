@@ -12,8 +12,8 @@ const RATE = { arrive: 2 / 3, finish: 4, slowly: 1 / 15, lagging: 1 / 3 } as con
 const PREFETCH = 4;
 /** The messages that each partition gets at once, for each pod. */
 const BURST = 400;
-/** Kafka's consumers commit this often. */
-const COMMIT_S = 5;
+/** As recorded in test/fixtures/kafka: consumers commit this often, but in a backlog only after a batch of 25 s. */
+const COMMIT = { everyS: 5, batch: 100 } as const;
 
 interface Partition {
   readonly topic: string;
@@ -191,8 +191,15 @@ export class Broker {
         each.done + finished,
         rate - finished,
       ];
-      if (this.#world.nowS % COMMIT_S === 0) each.committed = Math.floor(each.done);
+      this.#commit(each, trouble === 'slow-receiver');
     }
+  }
+
+  #commit(each: Partition, fetchesOne: boolean): void {
+    const hasEndedBatch =
+      fetchesOne || each.length === 0 || each.done - (each.committed ?? 0) >= COMMIT.batch;
+    if (hasEndedBatch && this.#world.nowS % COMMIT.everyS === 0)
+      each.committed = Math.floor(each.done);
   }
 
   #export(all: Series): void {
