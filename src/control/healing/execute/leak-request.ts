@@ -6,6 +6,7 @@
 
 import { LEAK_CLASSES } from '../../../analysis/leaks/assess.ts';
 import type { HealingAction } from '../../../api/healing-action.ts';
+import { isReplacement } from '../../../base/domain/actions/action-traits.ts';
 import { type Evidence, hasCleared } from '../../../base/domain/evidence/evidence.ts';
 import { hasRoom, mayLevelOff } from '../../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../../base/domain/runtime/clock.ts';
@@ -51,7 +52,7 @@ export const isLeakOver = (
 
 /** Says why an approved restart waits; `null` if it does not. */
 export const whyKeepRoom = (record: HealingAction, newest: Evidence | null): string | null =>
-  newest && mayLevelOff(newest) && isAwaitingApproval(record) && actionIdOf(record) === 'restart'
+  newest && mayLevelOff(newest) && isAwaitingApproval(record) && isReplacement(actionIdOf(record))
     ? `pod ${record.spec.target.name} still has room, and its memory may level off; otherwise the restart follows before the kill`
     : null;
 
