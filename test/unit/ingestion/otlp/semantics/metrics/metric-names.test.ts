@@ -43,8 +43,9 @@ const FOREIGN = new Set([
 const OWN = Object.entries(AREAS)
   .filter(([area]) => !FOREIGN.has(area))
   .flatMap(([, quantities]) => quantities)
-  // The conventions have no metric for deadlocks, and none for a proxy.
+  // The conventions have no metric for deadlocks, for a proxy, or for anonymous and shared memory together.
   .filter(({ name }) => name !== 'jvm.threads.deadlocked' && !name.startsWith('proxy.'))
+  .filter(({ name }) => name !== 'container.memory.unreclaimable')
   .filter(
     ({ name }) => !name.startsWith('otelcol_') && !name.startsWith('system.cpu.load_average'),
   );
