@@ -9,7 +9,7 @@ import type { MemorySource } from '../windows/memory-source.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { type Bursts, findBursts } from './bursts.ts';
 import type { ContainerSnapshot } from './evaluation.ts';
-import { evidenceOfPace, PACE_POINTS } from './pace.ts';
+import { evidenceOfPace } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 
 /** Below this fraction of the limit, three past bursts and a final one do not fit. */
@@ -33,7 +33,7 @@ const isPageCache = (subject: ContainerSnapshot, { fromMs, meanBytesPerMs }: Bur
   );
   const resident = windows.find(({ startMs }) => startMs <= fromMs) ?? windows.at(-1);
   const growth = { fromMs, bytesPerMs: meanBytesPerMs };
-  return resident !== undefined && growsOnlyAsPageCache(resident, growth, PACE_POINTS);
+  return resident !== undefined && growsOnlyAsPageCache(resident, growth);
 };
 
 interface BurstContext {

@@ -7,7 +7,7 @@
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { humanDuration } from '../../base/domain/text/duration.ts';
 import { hiddenPeaks } from './hidden-peaks.ts';
-import { evidenceOfPace, PACE_POINTS, type RecentMemory } from './pace.ts';
+import { evidenceOfPace, type RecentMemory } from './pace.ts';
 import { growsOnlyAsPageCache } from './page-cache.ts';
 import { evidenceOfRepeat, type KilledRun, matchingPace } from './previous-runs.ts';
 import { risingPeaks } from './rising-peaks.ts';
@@ -39,7 +39,7 @@ export const urgentFastLeak = (
     steady.find(({ leftMs, fromMs }) => leftMs < leadMs(fromMs)) ??
     peaks.find(({ leftMs }) => leftMs < neededMs);
   if (urgent === undefined || urgent.bytesPerMs < leastBytesPerMs) return null;
-  if (resident !== null && growsOnlyAsPageCache(resident.buckets, urgent, PACE_POINTS)) return null;
+  if (resident !== null && growsOnlyAsPageCache(resident.buckets, urgent)) return null;
   const summary = `memory is higher than ever and rises fast; out of memory in about ${humanDuration(urgent.leftMs)}`;
   return evidenceOfPace(known, urgent, { summary, horizonMs: neededMs, nowMs });
 };

@@ -6,8 +6,6 @@ import { at } from '../../theory/series/element.ts';
 import type { BucketSeries } from '../core/gauge-view.ts';
 import type { MemorySource } from '../windows/memory-source.ts';
 
-/** A pace is based on few samples, so equally few RSS samples suffice to contradict it. */
-export const PACE_POINTS = 4;
 /** A slope must be this many times its standard error. */
 export const MIN_T_STATISTIC = 5;
 /** Every part of a stretch must rise at this fraction of its slope, or it was a jump. */

@@ -8,24 +8,23 @@ import type { Pace } from './pace.ts';
 
 /** If resident memory grows by less than this fraction of the working set's growth, the rest is page cache. */
 const RESIDENT_SHARE = 0.3;
-/** Minimum number of resident memory buckets that can contradict a trend. */
-const MIN_BUCKETS = 10;
+/** No trend or pace rests on fewer samples, so none is reported before resident memory can contradict it. */
+const MIN_BUCKETS = 4;
 
 /**
- * A working set that grows while resident memory does not is page cache, which the kernel reclaims before it kills. False with too
- * few resident memory samples.
+ * A working set that grows while resident memory does not is page cache, which the kernel reclaims before it kills.
+ * False with too few samples of resident memory.
  */
 export const growsOnlyAsPageCache = (
   resident: BucketSeries,
   { fromMs, bytesPerMs }: Pick<Pace, 'fromMs' | 'bytesPerMs'>,
-  minBuckets = MIN_BUCKETS,
 ): boolean => {
   const first = Math.max(0, Math.floor((fromMs - resident.startMs) / resident.stepMs));
   const kept: number[] = [];
   for (let i = first; i < resident.length; i += 1) {
     if (at(resident.count, i) > 0 && Number.isFinite(at(resident.p30, i))) kept.push(i);
   }
-  if (kept.length < minBuckets) return false;
+  if (kept.length < MIN_BUCKETS) return false;
   const slope = theilSenSlope(
     Float64Array.from(kept),
     Float64Array.from(kept, (i) => at(resident.p30, i)),
