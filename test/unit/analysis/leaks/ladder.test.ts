@@ -169,6 +169,12 @@ describe('MemoryLeak without any parameter', () => {
     expect(timesLeft([life], { minSlopeBytesPerHour: 2 * LIMIT })).toEqual([null]);
   });
 
+  it.each([6, 7, 8, 9])('leaves page cache alone that fills a new pod in %i minutes', (minutes) => {
+    const life = leak(minutes * MINUTE_MS);
+    expect(timesLeft([{ ...life, resident: life.memory }])).not.toEqual([null]);
+    expect(timesLeft([{ ...life, resident: () => 0.2 }])).toEqual([null]);
+  });
+
   it('learns from a life that was killed for memory, and from no other', () => {
     const brief = leak(4 * MINUTE_MS);
     const [first, second] = timesLeft([{ ...brief, reason: 'OOMKilled' }, brief]);
