@@ -231,7 +231,8 @@ describe.concurrent('a leader that goes', () => {
     const pair = new Pair(cluster, seat);
     await pair.fill();
     const { leader, standby } = pair;
-    expect(await leader.operator.stop()).toBe(0);
+    const exitCode = await leader.operator.stop();
+    expect(exitCode, JSON.stringify(leader.operator.log().slice(-3))).toBe(0);
     await pair.leads(standby);
     const writes = await leaseWrites(seat);
     const release = writes.findLast((event) => isFrom(event, leader.identity))!;
