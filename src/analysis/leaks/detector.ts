@@ -18,6 +18,7 @@ import { Level, type LevelSettings } from './level.ts';
 import { LiveHeaps } from './live-heap.ts';
 import { boundMemoryLeakParams, DEFAULTS, memoryLeakParams } from './params.ts';
 import { givingRoom } from './room.ts';
+import { Siblings } from './siblings.ts';
 import { afterStartup } from './startup.ts';
 import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
 import { Verdicts } from './verdicts.ts';
@@ -79,7 +80,7 @@ const bound = defineDetector({
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);
       const trend = new Ceilings(new Ladder(general, horizonMs));
-      return afterStartup(new FullHeaps(withRoom(trend)));
+      return afterStartup(new FullHeaps(withRoom(horizonMs === null ? new Siblings(trend) : trend)));
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
     const horizonMs = durationMs(horizon ?? DEFAULTS.horizon);
