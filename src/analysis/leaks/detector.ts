@@ -80,7 +80,9 @@ const bound = defineDetector({
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);
       const trend = new Ceilings(new Ladder(general, horizonMs));
-      return afterStartup(new FullHeaps(withRoom(horizonMs === null ? new Siblings(trend) : trend)));
+      return afterStartup(
+        new FullHeaps(withRoom(horizonMs === null ? new Siblings(trend) : trend)),
+      );
     }
     const setting = { ...general, resolutionMs: durationMs(resolution), leastPoints: LEAST_POINTS };
     const horizonMs = durationMs(horizon ?? DEFAULTS.horizon);
