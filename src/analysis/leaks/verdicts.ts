@@ -10,12 +10,11 @@
  * - `reachedLimit`: a pod of the template has been killed, or has used up its room.
  * - `unprovenRestarts`: so many of its pods were restarted without an answer that the next restart needs approval.
  */
-import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import { setNewest } from '../../base/domain/runtime/bounded-cache.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { wholeMib } from '../../base/domain/text/format.ts';
-import type { WindowSpec } from '../core/bucket-frame.ts';
 import type { BoundDetector } from '../core/detector.ts';
 import type { ContainerView, DetectorView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
@@ -47,6 +46,7 @@ import {
   wasKilledUnder,
 } from './templates.ts';
 import { usualReplacementMs } from './urgency.ts';
+import { keyOf, Wrapper } from './wrapper.ts';
 
 interface Settings {
   /** The policy has a `resize` step. Otherwise a raised limit counts as the pod's own. */
@@ -64,8 +64,6 @@ interface Round extends Settings {
   readonly isReplacing: boolean;
 }
 
-const keyOf = ({ pod, container }: ContainerFacts['ref']): string =>
-  containerKey(pod.uid, container);
 const templateKey = ({ templateHash, ref }: ContainerFacts): string =>
   `${templateHash}/${ref.container}`;
 const stays = (facts: ContainerFacts): boolean => !facts.podLeaving && !isDetached(facts);
@@ -134,30 +132,21 @@ const verdictOn = (newest: Evidence, member: Member, template: Template, round: 
   });
 };
 
-export class Verdicts implements BoundDetector {
-  readonly resolutionMs: number;
-  readonly windowBuckets: number;
-  readonly furtherWindows?: readonly WindowSpec[];
-  readonly analysisIntervalMs: number;
-  readonly #trend: BoundDetector;
+export class Verdicts extends Wrapper implements BoundDetector {
   readonly #settings: Settings;
   readonly #templates = new Map<string, Template>();
   readonly #runs = new Map<string, Run>();
 
   constructor(trend: BoundDetector, settings: Settings) {
-    this.resolutionMs = trend.resolutionMs;
-    this.windowBuckets = trend.windowBuckets;
-    if (trend.furtherWindows !== undefined) this.furtherWindows = trend.furtherWindows;
-    this.analysisIntervalMs = trend.analysisIntervalMs;
-    this.#trend = trend;
+    super(trend);
     this.#settings = settings;
   }
 
-  save(): unknown {
+  override save(): unknown {
     return this.#templates.size === 0 ? undefined : [...this.#templates];
   }
 
-  restore(saved: unknown): void {
+  override restore(saved: unknown): void {
     for (const [key, template] of savedTemplates.parse(saved)) {
       const merged = Object.assign(this.#templates.get(key) ?? {}, template);
       setNewest(this.#templates, key, merged, MAX_TEMPLATES);
@@ -165,7 +154,7 @@ export class Verdicts implements BoundDetector {
   }
 
   detect(view: DetectorView, nowMs: UnixMs): readonly Evidence[] {
-    const found = this.#trend.detect(view, nowMs);
+    const found = this.analysis.detect(view, nowMs);
     const isIdle = this.#templates.size + this.#runs.size === 0;
     const facts = view.containers().map((each) => each.facts);
     if (isIdle && !found.some(({ firing }) => firing) && !facts.some(this.#hasRoom)) return found;
