@@ -16,7 +16,7 @@ import {
   type WorkloadView,
 } from '../triggers/symptom.ts';
 import { ALLOWED_WAIT, BacklogAlarms, isGrowing, RECENT_MS, spaced } from './backlog-alarms.ts';
-import { fine, firing, type State } from './findings.ts';
+import { doubtsAbout, fine, firing, type State } from './findings.ts';
 import { type PolledQueue, PolledQueues, type QueueSample } from './polled-queues.ts';
 import { markLeftTopics, type Release, type Standing, standstillsOf } from './standstills.ts';
 import { UsualWait } from './usual-wait.ts';
@@ -25,6 +25,9 @@ import { UsualWait } from './usual-wait.ts';
 const IDLE_MS = 40_000;
 /** A consumer that stops after a minute with this many times its usual work may be rate-limited, and gets `waitMs`. */
 const RATE_LIMIT = { times: 1.5, minuteMs: 60_000, waitMs: 900_000 } as const;
+
+/** After a fault, its Incident and the verification of its fix need all-clears for this long. */
+const RECOVERY_MS = 900_000;
 
 /** The order in which the queues of one consumer are reported. */
 const ORDER: readonly (string | undefined)[] = Object.values(BACKLOG_CLASSES);
@@ -78,6 +81,8 @@ class BacklogWatch implements Watch {
   readonly #standing = new WeakMap<PolledQueue, (Standing & { sinceMs: UnixMs }) | undefined>();
   /** When a pod of an earlier template was last seen. */
   #oldPodMs: UnixMs = 0;
+  /** When it last had a fault; Infinity: one of an earlier process is open. */
+  #faultMs = Number.NEGATIVE_INFINITY;
 
   constructor(leastMs: number) {
     this.#leastMs = leastMs;
@@ -99,7 +104,11 @@ class BacklogWatch implements Watch {
     const rank = ({ state, classification }: Finding): number =>
       state === 'firing' ? ORDER.indexOf(classification) : ORDER.length;
     const [worst] = findings.toSorted((a, b) => rank(a) - rank(b));
+    this.#faultMs = worst ? nowMs : Math.min(this.#faultMs, nowMs);
     if (worst !== undefined) return worst;
+    // A topic that has always stood must not keep the fault of another from ending.
+    const [doubt] = nowMs - this.#faultMs > RECOVERY_MS ? all.flatMap(doubtsAbout) : [];
+    if (doubt !== undefined) return doubt;
     const known = all.find((each) => !each.newest?.isGone && !whyUnknown(each, nowMs));
     if (known?.newest !== undefined) return fine(known, known.newest);
     if (all[0] === undefined)
@@ -110,6 +119,7 @@ class BacklogWatch implements Watch {
 
   /** To a new process, a topic that is stuck looks like one that was left. */
   recheck({ classification, measures }: RecordedFault): Recheck | null {
+    this.#faultMs = Number.POSITIVE_INFINITY;
     if (classification !== BACKLOG_CLASSES.stuck || 'partition' in measures) return null;
     return ({ view }) =>
       view

@@ -62,6 +62,15 @@ export const firing = (queue: PolledQueue, now: QueueSample, fault: Fault): Find
   };
 };
 
+/** A topic that stood still from the start may have been left long ago, or be stuck. */
+export const doubtsAbout = ({ topics, watched }: PolledQueue): readonly Finding[] =>
+  topics
+    .filter(({ isLeft, hasAlwaysStood }) => isLeft && hasAlwaysStood)
+    .map(({ newest: { topic, waiting } }) => ({
+      state: 'unknown',
+      summary: `topic ${topic} in its queue ${watched.name} has ${Math.round(waiting)} waiting messages and has never been seen to move, so it is stuck or no longer read; if it is no longer read, delete the group's offsets of it. The other topics are still watched`,
+    }));
+
 export const fine = (queue: PolledQueue, now: QueueSample): Finding => {
   const left = queue.topics.find(({ isLeft }) => isLeft)?.newest.topic;
   const without = left ? `, without topic ${left}, which it no longer reads` : '';

@@ -143,10 +143,12 @@ describe.each([1, 2, 3, 4, 5, 6])('seed %i', (seed) => {
     expect(await group.faults(240, { reads: () => false })).toEqual(['stalled-consumer']);
   });
 
-  it('does the same for a topic that was left before it began to watch', async () => {
+  it('cannot tell about a topic that has always stood, and still sees a stall begin and end', async () => {
     const group = new Group(seed, TOPICS);
     expect(await group.faults(600, withoutOld)).toEqual([]);
-    expect(group.worker.state).toBe('fine');
+    expect(group.worker.state).toBe('unknown');
+    expect(await group.faults(240, { reads: () => false })).toEqual(['stalled-consumer']);
+    expect((await group.play(300, withoutOld)).at(-1)).toBe('fine');
   });
 
   it('finds a release that reads nothing', async () => {
