@@ -27,6 +27,8 @@ export interface GaugeView {
   readonly newestValue: number;
   /** Median interval between samples; NaN with fewer than three samples. */
   readonly sampleIntervalMs: number;
+  /** Returns the time of the first sample in the bucket that starts then, if that is still known. */
+  readonly firstSampleMs?: (bucketMs: UnixMs) => UnixMs | undefined;
   /** Accepted samples in the window. */
   readonly samples: number;
   /**

@@ -7,17 +7,24 @@
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { at } from '../../theory/series/element.ts';
+import type { GaugeView } from '../core/gauge-view.ts';
 import type { ContainerView } from '../core/view.ts';
 import { chooseMemorySource } from '../windows/memory-source.ts';
 import { type ContainerSnapshot, type Evaluation, measureOf, untilActMs } from './evaluation.ts';
 import { largestJumpBytes } from './hidden-peaks.ts';
-import { EVEN, samplesSince } from './pace.ts';
+import { EVEN, type Samples, samplesSince } from './pace.ts';
 import { COUNTDOWN_STEP_MS, SPARE_SHARE } from './urgency.ts';
 
 /** Noise makes the fastest of many rises look faster, so this fraction of the needed time is enough. */
 const ENOUGH = 0.88;
 /** Memory that has fallen by this fraction of the limit has peaks, which the samples may miss. */
 const DROP_SHARE = 0.02;
+
+/** cAdvisor samples at irregular times. Rounded to the starts of their buckets, a fast rise would seem to jump. */
+const timedSamples = ({ buckets, firstSampleMs }: GaugeView, sinceMs: UnixMs): Samples => {
+  const { x, y } = samplesSince(buckets, sinceMs);
+  return { x: x.map((bucketMs) => firstSampleMs?.(bucketMs) ?? bucketMs), y };
+};
 
 interface MeasuredRise {
   /** From the newest sample to the limit, at the fastest rise over a replacement time. */
@@ -34,9 +41,9 @@ const measureRise = (
 ): MeasuredRise | null => {
   const { startedAtMs, memoryLimitBytes: limit } = facts;
   if (source === null || startedAtMs === null || limit === null) return null;
-  const { buckets, newestValue, newestSampleMs } = source.gauge;
-  const { x, y } = samplesSince(
-    buckets,
+  const { newestValue, newestSampleMs } = source.gauge;
+  const { x, y } = timedSamples(
+    source.gauge,
     Math.max(startedAtMs + skipMs, newestSampleMs - 3 * neededMs),
   );
   let [high, fastest, jump] = [0, 0, 0];
@@ -118,7 +125,7 @@ export const hasJumped = (fine: ContainerView, limitBytes: number, nowMs: UnixMs
   const gauge = chooseMemorySource(fine, nowMs)?.gauge;
   if (gauge === undefined) return false;
   const loadedMs = (fine.facts.startedAtMs ?? nowMs) + CLOSELY.skipMs;
-  const { x, y } = samplesSince(gauge.buckets, Math.max(loadedMs, nowMs - JUMPS.withinMs));
+  const { x, y } = timedSamples(gauge, Math.max(loadedMs, nowMs - JUMPS.withinMs));
   const from = y.findIndex((bytes) => bytes >= JUMPS.fromShare * limitBytes);
   if (from < 0) return false;
   const jumpBytes = largestJumpBytes({ x: x.subarray(from), y: y.subarray(from) });
@@ -132,8 +139,8 @@ const PRESENT = { leastMs: 40_000, intervals: 2, noiseShare: 0.003 } as const;
 export const presentLeftMs = (fine: ContainerView, nowMs: UnixMs): number => {
   const [gauge, limit] = [chooseMemorySource(fine, nowMs)?.gauge, fine.facts.memoryLimitBytes];
   if (gauge === undefined || limit === null) return 0;
-  const { buckets, newestValue, newestSampleMs, sampleIntervalMs } = gauge;
-  const { x, y } = samplesSince(buckets, fine.facts.startedAtMs ?? nowMs);
+  const { newestValue, newestSampleMs, sampleIntervalMs } = gauge;
+  const { x, y } = timedSamples(gauge, fine.facts.startedAtMs ?? nowMs);
   const lengthMs = Math.max(PRESENT.leastMs, PRESENT.intervals * sampleIntervalMs);
   const from = x.findLastIndex((ms) => ms <= at(x, x.length - 1) - lengthMs);
   if (from < 0) return 0;

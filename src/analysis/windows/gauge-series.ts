@@ -136,6 +136,7 @@ export class GaugeSeries {
       newestSampleMs: this.#raw.lastSeenMs,
       newestValue: this.#raw.newestValue,
       sampleIntervalMs: this.#raw.intervalMs(),
+      firstSampleMs: (bucketMs) => this.#raw.firstMsIn(bucketMs, bucketMs + buckets.stepMs),
       samples,
       ...(this.#owner.contestedMs !== null && { contestedMs: this.#owner.contestedMs }),
     };

@@ -170,6 +170,13 @@ export class RawSamples {
     return this.#between(timeMs, pair, thinned.gap(after));
   }
 
+  /** Time of the first sample of the recent part in a period, whose end is excluded. */
+  firstMsIn(fromMs: UnixMs, toMs: UnixMs): UnixMs | undefined {
+    const index = this.#recent.lowerBound(fromMs);
+    const timeMs = index < this.#recent.length ? this.#recent.time(index) : toMs;
+    return timeMs < toMs ? timeMs : undefined;
+  }
+
   /** Calls `take` with every kept sample newer than a time, oldest first. */
   forEachAfter(timeMs: UnixMs, take: (timeMs: UnixMs, value: number) => void): void {
     for (const part of [this.#thinned, this.#recent]) {
