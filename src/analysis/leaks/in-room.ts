@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /** The state of a container that has room, and its evidence. See base/domain/evidence/room.ts for the measures. */
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
+import { isInsideHeap } from '../../base/domain/evidence/room.ts';
 import { wholeMib } from '../../base/domain/text/format.ts';
 import { measureOf, withMeasures } from './evaluation.ts';
-import { APPROVAL_MS, isInsideHeap, ofGrowth, recentGrowth, type Step } from './near-limit.ts';
+import { APPROVAL_MS, ofGrowth, recentGrowth, type Step } from './near-limit.ts';
 import { withReclaimed } from './page-cache.ts';
 import { isNear, type Run } from './plateaus.ts';
 import type { TemplateState } from './templates.ts';

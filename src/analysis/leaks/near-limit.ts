@@ -67,10 +67,6 @@ export const memoryOf = (container: ContainerView, nowMs: UnixMs): RunMemory | n
   return source && isUsable ? { ...source, startedAtMs, limitBytes, nowMs } : null;
 };
 
-/** Room does not help a leak inside a heap. */
-export const isInsideHeap = ({ measures }: Evidence): boolean =>
-  measures['fullHeapBytes'] !== undefined;
-
 /** Continues the growth of `bytesPerMs` from the newest sample to the limit. */
 const paceAt = (memory: RunMemory, bytesPerMs: number, heldBytes?: number): Pace => {
   const { gauge, limitBytes, startedAtMs, nowMs } = memory;

@@ -6,7 +6,7 @@
 
 import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
 import type { Evidence, TriggerRef } from '../../base/domain/evidence/evidence.ts';
-import { NEAR_LIMIT } from '../../base/domain/evidence/room.ts';
+import { isInsideHeap, NEAR_LIMIT } from '../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { wholeMib } from '../../base/domain/text/format.ts';
 import type { BoundDetector } from '../core/detector.ts';
@@ -15,7 +15,6 @@ import { MEMORY_PREFERENCE } from '../windows/memory-source.ts';
 import { measureOf, withMeasures } from './evaluation.ts';
 import type { FactsOfPlateau } from './full-heaps.ts';
 import {
-  isInsideHeap,
   LEAST_SHARE,
   memoryOf,
   NEAR_SHARE,

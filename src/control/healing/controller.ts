@@ -17,7 +17,7 @@ import { isStopgap } from '../../base/domain/actions/action-traits.ts';
 import { type Diagnosis, diagnosisOf, type Plan } from '../../base/domain/actions/healing.ts';
 import { isOnlyWatched } from '../../base/domain/cluster/workload-kinds.ts';
 import type { Evidence } from '../../base/domain/evidence/evidence.ts';
-import { isNearLimit } from '../../base/domain/evidence/room.ts';
+import { isInsideHeap, isNearLimit } from '../../base/domain/evidence/room.ts';
 import { oncePer } from '../../base/domain/runtime/once-per.ts';
 import { stackOf } from '../../base/domain/runtime/tasks.ts';
 import type { WatchedPolicy } from '../../kubernetes/cache/targets.ts';
@@ -290,8 +290,10 @@ export class HealingController {
       risksData,
       paceOf: (plan) => this.#paceOf(policy, plan, mode === 'Approve' || willNeedApproval(plan)),
       // A resize that the guards have refused is not counted on.
-      mayResize: ({ diagnosis }) =>
-        resizesAutomatically && !refusals.of(stopgapKey(runKey(diagnosis.evidence))),
+      mayResize: ({ diagnosis: { evidence } }) =>
+        resizesAutomatically &&
+        !isInsideHeap(evidence) &&
+        !refusals.of(stopgapKey(runKey(evidence))),
     });
   }
 

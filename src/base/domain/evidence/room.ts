@@ -29,6 +29,10 @@ export const needsRoom = ({ measures }: Measured): boolean => measures['needsRoo
 export const hasRoom = ({ measures }: Measured): boolean =>
   measures['originalLimitBytes'] !== undefined;
 
+/** Room does not help a leak inside a heap. */
+export const isInsideHeap = ({ measures }: Measured): boolean =>
+  measures['fullHeapBytes'] !== undefined;
+
 /** The trend shows a leak, but there is time to see whether it outgrows the original limit. */
 export const awaitsProof = ({ measures }: Measured): boolean => measures['awaitsProof'] === 1;
 

@@ -3,6 +3,7 @@
  * Mode Auto restarts a leaking pod as late as is safe, which is too late to find out that a guard refuses it. So the
  * guards evaluate the restart beforehand, for the most urgent pod of each workload. That changes nothing in the cluster.
  */
+
 import type { Refusal } from '../../../api/container-decision.ts';
 import { actionOf, isActingMode } from '../../../api/healing-policy.ts';
 import { limitsFor } from '../../../api/limits.ts';
@@ -10,6 +11,7 @@ import { stepMode } from '../../../api/step-mode.ts';
 import { isReplacement, isStopgap } from '../../../base/domain/actions/action-traits.ts';
 import { isDisruptive, type Plan } from '../../../base/domain/actions/healing.ts';
 import type { Evidence } from '../../../base/domain/evidence/evidence.ts';
+import { isInsideHeap } from '../../../base/domain/evidence/room.ts';
 import type { MonoMs } from '../../../base/domain/runtime/clock.ts';
 import { durationMs, humanDuration } from '../../../base/domain/text/duration.ts';
 import { summarise } from '../../../kubernetes/objects/healing-action.ts';
@@ -196,7 +198,9 @@ export class EarlyChecks {
     // A stored refusal pages the on-call. That is needless if the refusal ends by itself (it has `until`) and an
     // automatic resize can keep the pod alive until then. If the resize fails, the refusal of the restart itself pages.
     const mayResize =
-      mode === 'Auto' && policy.spec.actions.some((each) => isStopgap(actionOf(each).type));
+      mode === 'Auto' &&
+      !isInsideHeap(evidence) &&
+      policy.spec.actions.some((each) => isStopgap(actionOf(each).type));
     if (refusal === null || (mayResize && refusal.until !== undefined)) {
       this.#refusals.clear(key);
       return;
