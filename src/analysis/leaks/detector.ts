@@ -17,7 +17,7 @@ import { Ladder } from './ladder.ts';
 import { Level, type LevelSettings } from './level.ts';
 import { LiveHeaps } from './live-heap.ts';
 import { boundMemoryLeakParams, DEFAULTS, memoryLeakParams } from './params.ts';
-import { givingRoom } from './room.ts';
+import { GivingRoom } from './room.ts';
 import { Siblings } from './siblings.ts';
 import { afterStartup } from './startup.ts';
 import { neededMs, usualReplacementMs, within, withReplacementTime } from './urgency.ts';
@@ -75,7 +75,8 @@ const bound = defineDetector({
       const givesRoom = params.room !== undefined;
       // A heap fills whatever the working set does, so it overrules the test for a cache.
       const tested = new LiveHeaps(new Verdicts(trend, { givesRoom, isTimed }));
-      return params.room ? givingRoom(tested, trigger, params.room === 'AfterApproval') : tested;
+      const asks = params.room === 'AfterApproval';
+      return givesRoom ? new GivingRoom(tested, { trigger, asks }) : tested;
     };
     if (resolution === undefined) {
       const horizonMs = horizon === undefined ? null : durationMs(horizon);

@@ -4,13 +4,13 @@
  * with `needsRoom`, whether or not the wrapped analysis has found a leak. in-room.ts has the states that follow.
  */
 
-import { type ContainerFacts, containerKey } from '../../base/domain/cluster/entity.ts';
+import type { ContainerFacts } from '../../base/domain/cluster/entity.ts';
 import type { Evidence, TriggerRef } from '../../base/domain/evidence/evidence.ts';
 import { isInsideHeap, NEAR_LIMIT } from '../../base/domain/evidence/room.ts';
 import type { UnixMs } from '../../base/domain/runtime/clock.ts';
 import { wholeMib } from '../../base/domain/text/format.ts';
 import type { BoundDetector } from '../core/detector.ts';
-import type { ContainerView } from '../core/view.ts';
+import type { ContainerView, DetectorView } from '../core/view.ts';
 import { MEMORY_PREFERENCE } from '../windows/memory-source.ts';
 import { measureOf, withMeasures } from './evaluation.ts';
 import type { FactsOfPlateau } from './full-heaps.ts';
@@ -23,6 +23,7 @@ import {
   type Step,
 } from './near-limit.ts';
 import { usualReplacementMs } from './urgency.ts';
+import { keyOf, Wrapper } from './wrapper.ts';
 
 /** A smaller step, as a fraction of the limit, is no new high. */
 const NEW_HIGH_SHARE = 0.0025;
@@ -47,9 +48,6 @@ interface Run {
   /** Whether the last evidence was more than the trend's, and so must be renewed or taken back. */
   isChanged: boolean;
 }
-
-const keyOf = ({ pod, container }: ContainerFacts['ref']): string =>
-  containerKey(pod.uid, container);
 
 const newestOf = (container: ContainerView): readonly number[] =>
   MEMORY_PREFERENCE.map((quantity) => container.newest(quantity) ?? 0);
@@ -179,40 +177,34 @@ const evaluate = (run: Run, container: ContainerView, round: Round): Evidence | 
 };
 
 /** Wraps the analysis of one workload. */
-export const givingRoom = (
-  analysis: BoundDetector,
-  trigger: TriggerRef,
-  asks = false,
-): BoundDetector => {
-  let runs = new Map<string, Run>();
-  const { resolutionMs, windowBuckets, furtherWindows, analysisIntervalMs } = analysis;
-  return {
-    resolutionMs,
-    windowBuckets,
-    analysisIntervalMs,
-    ...(furtherWindows && { furtherWindows }),
-    save: () => analysis.save?.(),
-    restore: (saved) => analysis.restore?.(saved),
-    detect: (view, nowMs) => {
-      const found = new Map(
-        analysis.detect(view, nowMs).map((each) => [keyOf(each.subject), each]),
-      );
-      const present = new Map<string, Run>();
-      let usualMs: number | undefined;
-      const replacementMs = (): number => {
-        usualMs ??= usualReplacementMs(view.containers().map(({ facts }) => facts));
-        return usualMs;
-      };
-      for (const container of view.containers()) {
-        const key = keyOf(container.facts.ref);
-        const run = runOf(container, runs.get(key), found.get(key));
-        if (run === undefined) continue;
-        present.set(key, run);
-        const evidence = evaluate(run, container, { trigger, asks, nowMs, replacementMs });
-        if (evidence !== undefined) found.set(key, evidence);
-      }
-      runs = present;
-      return [...found.values()];
-    },
-  };
-};
+export class GivingRoom extends Wrapper implements BoundDetector {
+  readonly #policy: Pick<Round, 'trigger' | 'asks'>;
+  #runs = new Map<string, Run>();
+
+  constructor(analysis: BoundDetector, policy: Pick<Round, 'trigger' | 'asks'>) {
+    super(analysis);
+    this.#policy = policy;
+  }
+
+  detect(view: DetectorView, nowMs: UnixMs): readonly Evidence[] {
+    const found = new Map(
+      this.analysis.detect(view, nowMs).map((each) => [keyOf(each.subject), each]),
+    );
+    const present = new Map<string, Run>();
+    let usualMs: number | undefined;
+    const replacementMs = (): number => {
+      usualMs ??= usualReplacementMs(view.containers().map(({ facts }) => facts));
+      return usualMs;
+    };
+    for (const container of view.containers()) {
+      const key = keyOf(container.facts.ref);
+      const run = runOf(container, this.#runs.get(key), found.get(key));
+      if (run === undefined) continue;
+      present.set(key, run);
+      const evidence = evaluate(run, container, { ...this.#policy, nowMs, replacementMs });
+      if (evidence !== undefined) found.set(key, evidence);
+    }
+    this.#runs = present;
+    return [...found.values()];
+  }
+}

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import type { GaugeView } from '../../../../src/analysis/core/gauge-view.ts';
 import { growthIn } from '../../../../src/analysis/leaks/growth.ts';
-import { givingRoom } from '../../../../src/analysis/leaks/room.ts';
+import { GivingRoom } from '../../../../src/analysis/leaks/room.ts';
 import { Verdicts } from '../../../../src/analysis/leaks/verdicts.ts';
 import type { ContainerFacts } from '../../../../src/base/domain/cluster/entity.ts';
 import type { Evidence } from '../../../../src/base/domain/evidence/evidence.ts';
@@ -38,7 +38,7 @@ const play = ({ shareAt, cacheAt = () => 0, seconds, sampleS = 10, trend, ...sto
     classification: trend ? 'leak' : 'unknown',
     measures: { lower80TimeToOomMs: 0, horizonMs: 0, ...trend },
   };
-  const detector = givingRoom(
+  const detector = new GivingRoom(
     new Verdicts(
       {
         resolutionMs: 10_000,
@@ -48,7 +48,7 @@ const play = ({ shareAt, cacheAt = () => 0, seconds, sampleS = 10, trend, ...sto
       },
       { givesRoom: true, isTimed: false },
     ),
-    TRIGGER,
+    { trigger: TRIGGER, asks: false },
   );
   const rounds: { readonly atS: number; readonly evidence: Evidence }[] = [];
   let built = 0;
