@@ -16,7 +16,7 @@ import { chooseMemorySource } from '../windows/memory-source.ts';
 import { heapEvidence } from './full-heap-evidence.ts';
 import { EVEN, MIN_T_STATISTIC } from './pace.ts';
 import { neededMs, SPARE_SHARE, usualReplacementMs } from './urgency.ts';
-import { readHeap } from './work.ts';
+import { type HeapGauge, heapGaugesOf, readHeap } from './work.ts';
 import { keyOf, Wrapper } from './wrapper.ts';
 
 /** Each scale keeps `points` points, and passes the lowest of every `merged` on to the next coarser scale. */
@@ -25,7 +25,7 @@ const MIN_POINTS = 6;
 const STALE_MS = 180_000;
 /** At this fraction of its heap a runtime does little but collect. */
 const FULL = 0.9;
-/** Below this fraction, growth may be a warm-up. V8 lets garbage fill half of what is free, so its threshold is higher. */
+/** Below this fraction, growth may be a warm-up. Garbage may fill half of what is free, so with it the threshold is higher. */
 const HIGH = { collected: 0.6, withGarbage: 0.75 };
 
 type HeapSample = NonNullable<ReturnType<typeof readHeap>>;
@@ -38,21 +38,26 @@ interface HeapPoint extends HeapSample {
 /** The heap of one container run, from minutes to days, in bounded memory. */
 class LiveHeap {
   readonly #scales: { readonly points: HeapPoint[]; added: number }[] = [];
+  readonly gauge: HeapGauge;
   #newest: HeapPoint | undefined;
+
+  constructor(gauge: HeapGauge) {
+    this.gauge = gauge;
+  }
 
   /** Adds a sample, unless it is the previous one again. */
   add(sample: HeapSample): void {
     const { timeMs = 0, bytes = 0, highBytes = 0 } = this.#newest ?? {};
     if (sample.timeMs <= timeMs) return;
     this.#newest = { ...sample, highBytes: Math.max(highBytes, bytes) };
-    if (!sample.includesGarbage || sample.bytes < bytes) this.#keep(this.#newest, 0);
+    if (this.gauge.garbage !== 'All' || sample.bytes < bytes) this.#keep(this.#newest, 0);
   }
 
   /** Returns the growth that fills the heap within `withinMs`; `null` if there is none, or it is uncertain. */
   fillsWithin(withinMs: number, nowMs: UnixMs) {
     if (this.#newest === undefined) return null;
-    const { timeMs, bytes, sizeBytes, includesGarbage } = this.#newest;
-    const highBytes = sizeBytes * (includesGarbage ? HIGH.withGarbage : HIGH.collected);
+    const { timeMs, bytes, sizeBytes } = this.#newest;
+    const highBytes = sizeBytes * (this.gauge.garbage ? HIGH.withGarbage : HIGH.collected);
     if (bytes < highBytes || nowMs - timeMs > STALE_MS) return null;
     for (const { points } of this.#scales) {
       if (points.length < MIN_POINTS) break;
@@ -92,7 +97,7 @@ class LiveHeap {
 interface Run {
   readonly restartCount: number;
   readonly firstSeenMs: UnixMs;
-  readonly heap: LiveHeap;
+  readonly heaps: readonly LiveHeap[];
   /** The newest evidence of the wrapped analysis. */
   trend?: Evidence | undefined;
   wasReported?: boolean;
@@ -100,7 +105,7 @@ interface Run {
 
 /** Returns evidence that the heap fills before a replacement would be Ready; `null` if it does not. */
 const evidenceOf = (
-  { trend, heap, firstSeenMs: fromMs }: Run,
+  { trend, heaps, firstSeenMs: fromMs }: Run,
   container: ContainerView,
   view: DetectorView,
   nowMs: UnixMs,
@@ -109,9 +114,9 @@ const evidenceOf = (
   if (!trend || !gauge || trend.classification === 'unknown') return null;
   const replacementMs = usualReplacementMs(view.containers().map(({ facts }) => facts));
   const withinMs = neededMs(replacementMs, gauge.sampleIntervalMs);
-  const pace = heap.fillsWithin(withinMs, nowMs);
+  const [pace] = heaps.flatMap((heap) => heap.fillsWithin(withinMs, nowMs) ?? []);
   // A heap that is larger than its container is that of another container of the pod, or forged.
-  if (pace === null || pace.liveBytes > gauge.newestValue) return null;
+  if (pace === undefined || pace.liveBytes > gauge.newestValue) return null;
   const { liveBytes, sizeBytes, leftMs, bytesPerMs } = pace;
   const summary = `the heap after garbage collection has grown to ${wholeMib(liveBytes)} of ${wholeMib(sizeBytes)}; out of memory in about ${humanDuration(leftMs)}`;
   // The working set stops growing before the heap is full, so metrics.k8s.io is compared over the whole run.
@@ -145,13 +150,14 @@ export class LiveHeaps extends Wrapper implements BoundDetector {
   }
 
   #follow(facts: ContainerFacts, use: Use, nowMs: UnixMs): Run | undefined {
-    const [{ ref, restartCount }, sample] = [facts, readHeap(use, facts, nowMs)];
-    const known = this.#runs.get(keyOf(ref));
-    const run =
-      known?.restartCount === restartCount
-        ? known
-        : sample && { restartCount, firstSeenMs: nowMs, heap: new LiveHeap() };
-    if (sample) run?.heap.add(sample);
-    return run;
+    const { ref, restartCount } = facts;
+    const before = this.#runs.get(keyOf(ref));
+    const known = before?.restartCount === restartCount ? before : undefined;
+    const gauges = known?.heaps.map(({ gauge }) => gauge) ?? heapGaugesOf(facts);
+    const samples = gauges.map((gauge) => readHeap(use, facts, gauge, nowMs));
+    if (!known && !samples.some(Boolean)) return undefined;
+    const heaps = known?.heaps ?? gauges.map((gauge) => new LiveHeap(gauge));
+    for (const [index, sample] of samples.entries()) if (sample) heaps[index]?.add(sample);
+    return known ?? { restartCount, firstSeenMs: nowMs, heaps };
   }
 }

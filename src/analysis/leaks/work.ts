@@ -44,16 +44,45 @@ const coresOf = (use: Use, facts: ContainerFacts, nowMs: UnixMs): number | undef
   )?.value;
 };
 
-/** Reads the newest sample of a run's heap. A JVM reports the size of its heap too, so it need not declare it. */
-export const readHeap = (use: Use, facts: ContainerFacts, nowMs: UnixMs) => {
-  const { heapCeiling, startedAtMs } = facts;
+/** A gauge that shows how full a heap is. */
+export interface HeapGauge {
+  readonly name: string;
+  /** Missing: the sum of all pools. */
+  readonly pool?: string;
+  /** It includes the garbage that has survived a young collection, or all of it. */
+  readonly garbage?: 'Promoted' | 'All';
+}
+
+/**
+ * G1 cleans its old generation long before that is full, so only a leak fills it. While it finds nothing to free there,
+ * Micrometer and older JDKs do not renew their gauge of what has survived.
+ */
+const OLD_GENERATION: HeapGauge = {
+  name: 'jvm.memory.used',
+  pool: 'G1 Old Gen',
+  garbage: 'Promoted',
+};
+
+/** Returns the gauges of a container's heap, the most exact first. A JVM reports the size of its heap, so it need not declare it. */
+export const heapGaugesOf = ({ heapCeiling }: ContainerFacts): readonly HeapGauge[] => {
   const runtime: HeapRuntime = HEAP_RUNTIMES[heapCeiling?.setting ?? '-Xmx'];
+  const { heapGauge: name, includesGarbage } = runtime;
+  if (name === undefined) return [];
+  const own: HeapGauge = { name, ...(includesGarbage && { garbage: 'All' }) };
+  return runtime === HEAP_RUNTIMES['-Xmx'] ? [own, OLD_GENERATION] : [own];
+};
+
+/** Reads the newest sample of a run's heap. */
+export const readHeap = (use: Use, facts: ContainerFacts, gauge: HeapGauge, nowMs: UnixMs) => {
+  const { heapCeiling, startedAtMs } = facts;
   // Some collectors report zeros between two cycles.
-  const poolsOf = (gauge: string) =>
-    podLevels({ use, containers: [facts] }, gauge, nowMs)
+  const poolsOf = (name: string) =>
+    podLevels({ use, containers: [facts] }, name, nowMs)
       .filter(({ attributes }) => attributes.get('jvm.memory.type') !== 'non_heap')
       .filter(({ timeMs, value }) => value > 0 && timeMs >= (startedAtMs ?? Infinity));
-  const pools = runtime.heapGauge ? poolsOf(runtime.heapGauge) : [];
+  const pools = poolsOf(gauge.name).filter(
+    ({ attributes }) => !gauge.pool || attributes.get('jvm.memory.pool.name') === gauge.pool,
+  );
   if (pools.length === 0) return undefined;
   // What survives must fit into the old generation, which is the largest pool. The limits of ZGC's pools overlap.
   const limits = poolsOf('jvm.memory.limit').map(({ value }) => value);
@@ -61,13 +90,16 @@ export const readHeap = (use: Use, facts: ContainerFacts, nowMs: UnixMs) => {
   if (sizeBytes === undefined) return undefined;
   const timeMs = Math.max(...pools.map((each) => each.timeMs));
   const bytes = pools.reduce((sum, { value }) => sum + value, 0);
-  return { timeMs, bytes, sizeBytes, includesGarbage: runtime.includesGarbage === true };
+  return { timeMs, bytes, sizeBytes };
 };
 
 /** Reads the work of the last minute. */
 export const readWork = (use: Use, facts: ContainerFacts, nowMs: UnixMs): Work => {
-  const heap = readHeap(use, facts, nowMs);
-  const own = { cores: coresOf(use, facts, nowMs), heapShare: heap && heap.bytes / heap.sizeBytes };
+  const shares = heapGaugesOf(facts)
+    .flatMap((gauge) => readHeap(use, facts, gauge, nowMs) ?? [])
+    .map(({ bytes, sizeBytes }) => bytes / sizeBytes);
+  const heapShare = shares.length > 0 ? Math.max(...shares) : undefined;
+  const own = { cores: coresOf(use, facts, nowMs), heapShare };
   const account = use(RequestLedger).find(facts.ref.pod.uid);
   if (!account) return own;
   const window = { fromMs: nowMs - WINDOW_MS, toMs: nowMs };

@@ -182,6 +182,14 @@ export const SOURCES: readonly Source[] = [
     },
   },
   {
+    id: 'jvm-old-generation',
+    kind: 'levels',
+    exporter: 'Micrometer',
+    subject: SCRAPED,
+    labels: { id: 'jvm.memory.pool.name' },
+    series: { 'jvm.memory.used': 'jvm_memory_used_bytes{id="G1 Old Gen"}' },
+  },
+  {
     id: 'node-heap',
     kind: 'levels',
     exporter: 'prom-client',

@@ -180,6 +180,8 @@ const OTHERS: readonly Series[] = [
     (at) => at / 2,
   ),
   series('jvm_gc_live_data_size_bytes', scraped('spring'), () => 70 * MIB),
+  series('jvm_memory_used_bytes', { ...scraped('spring'), id: 'G1 Old Gen' }, () => 80 * MIB),
+  series('jvm_memory_used_bytes', { ...scraped('spring'), id: 'G1 Eden Space' }, () => 90 * MIB),
   series('nodejs_heap_size_used_bytes', scraped('node'), () => 30 * MIB),
   series('container_memory_rss', CONTAINER, (at) => (90 + at) * MIB),
   series('container_cpu_usage_seconds_total', CONTAINER, (at) => at / 2),

@@ -141,6 +141,7 @@ describe('containers and volumes', () => {
 
   it.each([
     ['spring', 'jvm.memory.used_after_last_gc', 70],
+    ['spring', 'jvm.memory.used', 80],
     ['node', 'v8js.memory.heap.used', 30],
   ])('have the heap of %s', (name, quantity, mebibytes) => {
     const entity = `container/shop.${name}-0/app`;

@@ -9,6 +9,7 @@ const FILE = join(import.meta.dirname, '../../fixtures/runtimes/memory.csv');
 const WORKING_SET = 'container_memory_working_set_bytes';
 const START = 'container_start_time_seconds';
 export const LIMIT = 'container_spec_memory_limit_bytes';
+const OLD_GENERATION = 'jvm_memory_used_bytes';
 const SERIES = [
   LIMIT,
   WORKING_SET,
@@ -20,6 +21,7 @@ const SERIES = [
   'container_cpu_usage_seconds_total',
   'jvm_gc_live_data_size_bytes',
   'jvm_gc_max_data_size_bytes',
+  OLD_GENERATION,
 ];
 
 /** The file has KiB and milliseconds. */
@@ -35,7 +37,9 @@ const rowsOf = (run: Scraped, index: number, all: readonly Scraped[]): readonly 
   const valuesOf = (name: string) =>
     all.find(
       ({ metric }) =>
-        metric['__name__'] === name && metric['pod'] === pod && (metric['id'] ?? id) === id,
+        metric['__name__'] === name &&
+        metric['pod'] === pod &&
+        (metric['id'] ?? id) === (name === OLD_GENERATION ? 'G1 Old Gen' : id),
     )?.values ?? [];
   const startS = Number(valuesOf(START)[0]?.[1]);
   return run.values.map(([atS]) => {
