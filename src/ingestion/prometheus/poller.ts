@@ -153,14 +153,16 @@ export class PrometheusPoller {
     return readings.find(({ problem }) => problem !== null)?.problem ?? null;
   }
 
-  /** A store that refuses every namespace as too large is not up. */
+  /** A store that refuses every namespace as too large is not up. If the others fail for another reason, that counts. */
   get #limitProblem(): string | null {
-    const isLimited = [...this.#readings].some(
-      ([id, { oversized }]) => oversized.length > 0 && this.#mayHave(id),
+    const limited = [...this.#readings].flatMap(([id, reading]) =>
+      reading.oversized.length > 0 && this.#mayHave(id) ? reading : [],
     );
-    return isLimited
-      ? 'nothing is read: each namespace with series exceeds a limit of the store or of Homeostat'
-      : null;
+    if (limited.length === 0) return null;
+    return (
+      limited.find(({ problem }) => problem !== null)?.problem ??
+      'nothing is read: each namespace with series exceeds a limit of the store or of Homeostat'
+    );
   }
 
   get #isReading(): boolean {

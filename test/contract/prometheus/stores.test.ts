@@ -71,7 +71,7 @@ const storeWith = async (refuse: (names: string[], query: string) => Refusal | f
       problem: problemOf(status),
     };
   };
-  return { api, poll };
+  return { api, poll, poller };
 };
 
 const ALL_READ = { read: 20, refused: 0, problem: null, oversized: [], withoutBuckets: [] };
@@ -177,6 +177,17 @@ describe('one namespace', () => {
     await poll();
     expect(await poll()).toMatchObject({ read: 19 });
     expect(await poll()).toMatchObject({ ...ALL_READ, read: 19, oversized: [SLOW] });
+  });
+
+  it('that was left out is not blamed for a later timeout of all', async () => {
+    let isHanging = false;
+    const { poll, poller } = await storeWith(
+      (names) => (isHanging ? names.length > 0 : names.includes(SLOW)) && TIMEOUT,
+    );
+    for (const _ of [1, 2, 3]) await poll();
+    isHanging = true;
+    expect(await poll()).toMatchObject({ read: 0, oversized: [SLOW] });
+    expect(poller.status().problem).toContain(TIMEOUT[1]);
   });
 
   it('shares no request to the analysis with another', async () => {
