@@ -37,6 +37,20 @@ interface Tail {
 const MAX_REREADS = 3;
 /** The share of the lines that fitted which is asked for next, since later lines may be longer. */
 const MARGIN = 0.8;
+/** So many characters tell one line from another. */
+const LINE_START = 256;
+
+const lastLineStart = (log: string): string =>
+  log.slice(log.lastIndexOf('\n') + 1).slice(0, LINE_START);
+
+/** Returns how many lines to ask for after a read of `lines` was cut; 0 if no read can get further. */
+const linesAfterCut = (log: string, lines: number): number => {
+  const fitting = log.split('\n').length - 1;
+  const endsInHugeLine = log.lastIndexOf('\n') < log.length / 2;
+  if (!endsInHugeLine) return Math.min(lines - 1, Math.ceil(MARGIN * fitting));
+  // The log may be shorter than was asked for, and then fewer lines follow the huge one.
+  return Math.min(lines - fitting - 1, Math.ceil(lines / 6));
+};
 
 /**
  * Reads the end of a log. The kubelet goes back `lines` lines and then stops at `bytes`, so a tail of long lines lacks the
@@ -50,13 +64,15 @@ const readTail = async (
 ): Promise<{ readonly log: string | null; readonly isShortened: boolean }> => {
   const limitBytes = String(limits.bytes);
   let { lines } = limits;
+  let longest: string | undefined;
   for (let rereads = 0; ; rereads += 1) {
     const log = await read(cluster, from, { ...query, limitBytes, tailLines: String(lines) });
     const isCut = log !== null && Buffer.byteLength(log) >= limits.bytes;
-    if (!isCut || lines === 1 || rereads === MAX_REREADS) return { log, isShortened: rereads > 0 };
-    // One huge line may have filled the read, so few fitting lines do not show that all are long.
-    const fitting = Math.max(log.split('\n').length - 1, lines / 4);
-    lines = Math.max(1, Math.floor(MARGIN * Math.min(fitting, lines)));
+    if (!isCut) return { log, isShortened: rereads > 0 };
+    // A read that ends in the same huge line as the one before has only lost the lines in front of it.
+    if (longest === undefined || lastLineStart(longest) !== lastLineStart(log)) longest = log;
+    lines = linesAfterCut(log, lines);
+    if (lines === 0 || rereads === MAX_REREADS) return { log: longest, isShortened: rereads > 0 };
   }
 };
 
