@@ -165,6 +165,37 @@ describe('the heap after collection', () => {
     expect(leftMs).toBeLessThan(8 * MINUTE_MS);
   });
 
+  const withPool = (pool: string, at: (ageMs: number) => number): Run => ({
+    ...withHeap(40, JVM_HEAP, () => 0.05),
+    heap: [
+      { gauge: JVM_HEAP, at: () => 0.05 },
+      { gauge: 'jvm.memory.used', pool, at },
+    ],
+  });
+
+  it('shows a leak in the old generation of G1 while the gauge of live data stands still', () => {
+    const [leftMs] = timesLeft(withPool('G1 Old Gen', rising(0.73, 40)));
+    expect(leftMs).toBeGreaterThanOrEqual(IN_TIME_MS);
+    // The parallel collector cleans its old generation only when that is full.
+    expect(timesLeft(withPool('PS Old Gen', rising(0.73, 40)))).toEqual([null]);
+  });
+
+  it('is no leak if garbage fills the old generation of G1 up to its threshold', async () => {
+    const shape = fc.record({
+      live: fc.double({ min: 0.1, max: 0.55, noNaN: true }),
+      threshold: fc.double({ min: 0.6, max: 0.75, noNaN: true }),
+      minutes: fc.integer({ min: 2, max: 40 }),
+    });
+    await fc.assert(
+      fc.property(shape, ({ live, threshold, minutes }) => {
+        const at = (ageMs: number) =>
+          0.75 * (live + (threshold - live) * ((ageMs / (minutes * MINUTE_MS)) % 1));
+        expect(timesLeft(withPool('G1 Old Gen', at))).toEqual([null]);
+      }),
+      { numRuns: ofLength(10, 300) },
+    );
+  });
+
   it.each<[string, string, (ageMs: number) => number]>([
     ['levels off', JVM_HEAP, rising(0.45, 10)],
     ['is high and constant', JVM_HEAP, (ageMs) => 0.7 + 0.002 * Math.sin(ageMs)],

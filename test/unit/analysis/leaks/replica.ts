@@ -23,7 +23,11 @@ export const TRIGGER = {
 export interface Run {
   readonly lengthMs: number;
   readonly memory: (ageMs: number) => number;
-  readonly heap?: readonly { readonly gauge: string; readonly at: (ageMs: number) => number }[];
+  readonly heap?: readonly {
+    readonly gauge: string;
+    readonly pool?: string;
+    readonly at: (ageMs: number) => number;
+  }[];
   /** The container ends for this reason if its pod is not replaced; missing: the pod is deleted. */
   readonly endsWith?: string;
   readonly isStopped?: boolean;
@@ -60,11 +64,15 @@ export const batchOf = (
   const claim = { podUid, container: 'web' };
   const series = { claim, scope: 'container', attributes: [], sender: '', instance: '' } as const;
   const metrics = (run.heap ?? []).map(
-    ({ gauge, at }): MetricPoint => ({
+    ({ gauge, pool, at }): MetricPoint => ({
       kind: 'level',
       timeMs,
       value: LIMIT_BYTES * at(ageMs),
-      series: { ...series, quantity: gauge },
+      series: {
+        ...series,
+        quantity: gauge,
+        attributes: pool ? [['jvm.memory.pool.name', pool]] : [],
+      },
     }),
   );
   return {
