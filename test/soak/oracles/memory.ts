@@ -89,12 +89,15 @@ export const noRestartLoop: Oracle = {
       ({ isAutomatic, record }) => isAutomatic && !world.cluster.pods.has(record.spec.target.uid),
     );
     const { length } = restarts;
-    const isHarm =
-      isRestartLoop(episode, length) || restarts.some((each) => mayBeForPageCache(run, each));
+    const isForPageCache = restarts.some((each) => mayBeForPageCache(run, each));
+    const isHarm = isRestartLoop(episode, length) || isForPageCache;
+    // Without room, a pod that needs more than its limit is killed there like a leak, unless it is restarted.
+    const needsMore =
+      episode.lacksResize && episode.variation === 'low-limit' && world.kills.length > 0;
     return [
       {
         about: 'cache',
-        ...resultOf(!isHarm, null),
+        ...resultOf(!isHarm, needsMore && !isForPageCache ? 'killed without room' : null),
         message: `the cache was restarted ${length} times without approval by ${timeOf(world.nowS)}`,
       },
     ];
