@@ -75,7 +75,7 @@ const asBounded = (evidence: Evidence, { plateauBytes = 0, limitBytes }: Templat
         ...withMeasures(evidence, { confirmations: 0, plateauBytes }),
         classification: 'cache-bounded',
         firing: false,
-        summary: `the memory of container ${evidence.subject.container} levels off at ${wholeMib(plateauBytes)} of ${wholeMib(limitBytes)}, like a cache, so it is not restarted below that. To leave room for peaks, raise its limit to ${wholeMib(Math.max(1.25 * plateauBytes, 1.1 * limitBytes))} or make it use less`,
+        summary: `the memory of container ${evidence.subject.container} levels off at ${wholeMib(plateauBytes)}${plateauBytes > limitBytes ? ', above its limit' : ''} of ${wholeMib(limitBytes)}, like a cache, so it is not restarted below that. To leave room for peaks, raise its limit to ${wholeMib(Math.max(1.25 * plateauBytes, 1.1 * limitBytes))} or make it use less`,
       };
 
 /** In its room, a pod is replaced as late as is safe, whatever horizon the user has set. */
