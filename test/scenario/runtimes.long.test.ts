@@ -11,6 +11,7 @@ import { REQUESTS_PER_SECOND } from '../rig/leaking-programs/programs.ts';
 import { brokenContainers, evictions } from '../rig/leaking-programs/witness.ts';
 import { record } from '../rig/near-limit/recording.ts';
 import {
+  FAST_FOLLOWER,
   FOLLOWER,
   LEAKS,
   METRICS_PORT,
@@ -25,8 +26,8 @@ import { ensureBinaries } from '../rig/toolchain/ensure-binaries.ts';
 const skip = await reasonToSkipRealNode();
 if (skip !== undefined) console.warn(skip);
 
-/** Long enough for each leak to end its twin, and for the Go program to fill a doubled limit twice. */
-const LOAD_MS = 11 * 60_000;
+/** Long enough for each leak to end its twin, and for the Go program's second pod to level off in its room. */
+const LOAD_MS = 17 * 60_000;
 
 let stage: Stage;
 /** By `NAMESPACE/NAME`. */
@@ -86,6 +87,7 @@ const resultIn = async (namespace: string, name: string) => {
   );
   expect(answered).toBeGreaterThan(0);
   return {
+    said,
     failures,
     broken: brokenContainers(audit).filter((line) => line.startsWith(`${namespace}/${name}-`)),
     evicted: evictions(audit, namespace).length,
@@ -136,5 +138,11 @@ describe.skipIf(skip !== undefined)('real runtimes near their limits', () => {
     expect(result).toMatchObject({ failures: [], broken: [] });
     expect(result.steps).toContain('resize');
     expect(result.evicted).toBeLessThanOrEqual(1);
+    expect(result.said).toContainEqual(expect.stringContaining('LeveledOff'));
+  });
+
+  it('one that is twice as fast passes for a leak, and loses no request', async () => {
+    const result = await resultIn(namespaceOf(FAST_FOLLOWER), FAST_FOLLOWER);
+    expect(result).toMatchObject({ failures: [], broken: [] });
   });
 });

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Programs whose runtime decides what their memory looks like: JVMs that leak, and a sound Go program.
+// Programs whose runtime decides what their memory looks like: JVMs that leak, and sound Go programs.
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -47,10 +47,12 @@ const server = (name: string, limitMib: number, mibPerSecond: number, env: objec
 
 /** Left alone, each of these ends after five to eight minutes. */
 export const LEAKS = ['g1-heap', 'zgc-heap', 'zgc-native'] as const;
-/** Fills 90 % of whatever limit it has with garbage: the first in two minutes. */
+/** Fills 90 % of whatever limit it has with garbage: the first in four minutes. */
 export const FOLLOWER = 'go-follower';
+/** The same in two minutes. Its samples are too old to show the plateau before a leak of that pace would be killed. */
+export const FAST_FOLLOWER = 'go-fast-follower';
 
-export type RuntimeName = (typeof LEAKS)[number] | typeof FOLLOWER;
+export type RuntimeName = (typeof LEAKS)[number] | typeof FOLLOWER | typeof FAST_FOLLOWER;
 
 export const runtimes = (programs: Programs): Readonly<Record<RuntimeName, Server>> => {
   const java = (...options: readonly string[]) => [
@@ -61,6 +63,10 @@ export const runtimes = (programs: Programs): Readonly<Record<RuntimeName, Serve
     '/app:/app/*',
     'Metered',
   ];
+  const follower = (name: string, mibPerSecond: number) => ({
+    ...server(name, 256, mibPerSecond, { AUTOMEMLIMIT: '0.9', GOGC: 'off' }),
+    command: [programs['leaking-programs'], 'follower'],
+  });
   return {
     'g1-heap': { ...server('g1-heap', 640, 1), command: java('+UseG1GC', 'MaxRAMPercentage=70') },
     'zgc-heap': { ...server('zgc-heap', 640, 1), command: java('+UseZGC', 'MaxRAMPercentage=70') },
@@ -69,9 +75,7 @@ export const runtimes = (programs: Programs): Readonly<Record<RuntimeName, Serve
       ...server('zgc-native', 768, 0.6, { LEAK: 'native' }),
       command: java('+UseZGC', 'MaxRAMPercentage=65', 'InitialRAMPercentage=65', '+AlwaysPreTouch'),
     },
-    [FOLLOWER]: {
-      ...server(FOLLOWER, 256, 2, { AUTOMEMLIMIT: '0.9', GOGC: 'off' }),
-      command: [programs['leaking-programs'], 'follower'],
-    },
+    [FOLLOWER]: follower(FOLLOWER, 1),
+    [FAST_FOLLOWER]: follower(FAST_FOLLOWER, 2),
   };
 };

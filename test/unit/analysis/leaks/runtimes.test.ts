@@ -12,17 +12,28 @@ import { observedPod } from '../../../../src/kubernetes/objects/pod-facts.ts';
 import { containerFacts } from '../../../../src/operator/manager/object-deltas.ts';
 import { podSpec } from '../../../rig/data-stores/manifests.ts';
 import { LIMIT, recordedRuns, type Sample } from '../../../rig/near-limit/recording.ts';
-import { FOLLOWER, type RuntimeName, runtimes } from '../../../rig/near-limit/runtimes.ts';
+import {
+  FAST_FOLLOWER,
+  FOLLOWER,
+  type RuntimeName,
+  runtimes,
+} from '../../../rig/near-limit/runtimes.ts';
 import { factsOf } from '../view-of.ts';
 import { isDue, TRIGGER } from './replica.ts';
 
+const OLD_GENERATION = { attributes: [['jvm.memory.pool.name', 'G1 Old Gen']] } as const;
+/** The longest time from a sample until it is polled: a scrape, a poll, and the time to settle. */
+const DELAY_MS = 28_000;
 const SERVERS = runtimes({ java: 'java', 'leaking-programs': 'program' });
 
 /** Names the values of a sample as a source of Prometheus does. */
 const quantitiesOf = (id: string, { values }: Sample): readonly (readonly [string, number])[] => {
   const source = SOURCES.find((each) => each.id === id)!;
   const sum = (names: readonly unknown[]): number =>
-    names.reduce<number>((total, name) => total + (values.get(String(name)) ?? Number.NaN), 0);
+    names.reduce<number>(
+      (total, name) => total + (values.get(String(name).split('{')[0]!) ?? Number.NaN),
+      0,
+    );
   const derived = 'derived' in source ? source.derived : undefined;
   return [
     ...Object.entries(source.series).map(([quantity, name]) => [quantity, sum([name])] as const),
@@ -38,10 +49,17 @@ const batchOf = (
   const timeMs = startMs + 1_000 * sample.ageS;
   const common = { claim, scope: 'container', attributes: [], sender: '', instance: '' } as const;
   const metrics: MetricPoint[] = [
-    ...quantitiesOf('jvm-heap', sample).map(
-      ([quantity, value]) =>
-        ({ kind: 'level', timeMs, value, series: { ...common, quantity } }) as const,
-    ),
+    ...['jvm-heap', 'jvm-old-generation']
+      .flatMap((id) => quantitiesOf(id, sample))
+      .map(
+        ([quantity, value]) =>
+          ({
+            kind: 'level',
+            timeMs,
+            value,
+            series: { ...common, quantity, ...(quantity === 'jvm.memory.used' && OLD_GENERATION) },
+          }) as const,
+      ),
     ...quantitiesOf('cpu', sample).map(
       ([quantity, total], at) =>
         ({
@@ -79,11 +97,17 @@ const replay = (name: RuntimeName, runs: readonly (readonly Sample[])[]) => {
     };
     const pod = observedPod({ metadata, spec: podSpec(SERVERS[name]) })!;
     const [declared] = containerFacts({ pod, owner: factsOf().ref.workload });
-    const started = { ...declared!, startedAtMs: startMs, podReady: true, readyAfterMs: 10_000 };
+    const started = {
+      ...declared!,
+      templateHash: 'v1',
+      startedAtMs: startMs,
+      podReady: true,
+      readyAfterMs: 10_000,
+    };
     const originalLimitBytes = started.memoryLimitBytes!;
     const endS = samples.at(-1)!.ageS;
     const rounds = samples.map((sample, at) => {
-      const nowMs = startMs + 1_000 * sample.ageS;
+      const nowMs = startMs + 1_000 * sample.ageS + DELAY_MS;
       const memoryLimitBytes = sample.values.get(LIMIT)!;
       const room = memoryLimitBytes > originalLimitBytes && {
         memoryLimitBytes,
@@ -99,15 +123,21 @@ const replay = (name: RuntimeName, runs: readonly (readonly Sample[])[]) => {
         batchOf({ podUid, container: name }, startMs, [sample, samples[at - 1]]),
         nowMs,
       );
-      return { leftS: endS - sample.ageS, evidence: engine.tick(nowMs) };
+      // Just before the next sample arrives, this one is oldest.
+      const nextMs = 1_000 * ((samples[at + 1]?.ageS ?? sample.ageS + 1) - sample.ageS);
+      const evidence = [nowMs, nowMs + nextMs - 1].flatMap((atMs) => engine.tick(atMs));
+      return { leftS: endS - sample.ageS - DELAY_MS / 1_000, evidence };
     });
     engine.apply([{ kind: 'delete', podUid }]);
-    startMs += 1_000 * (endS + 10);
+    startMs += 1_000 * (endS + 10) + DELAY_MS;
     const first = (is: (evidence: Evidence) => boolean) =>
       rounds.find(({ evidence }) => evidence.some(is))?.leftS ?? 0;
+    const needsRestart = (each: Evidence) =>
+      isDue(each) && !isNearLimit(each) && !awaitsProof(each);
     return {
       roomS: first(needsRoom),
-      restartS: first((each) => isDue(each) && !isNearLimit(each) && !awaitsProof(each)),
+      restartS: first(needsRestart),
+      firstDue: rounds.flatMap(({ evidence }) => evidence.filter(needsRestart)).slice(0, 3),
     };
   });
 };
@@ -123,14 +153,19 @@ describe('the recorded memory', () => {
     expect(leftAlone('zgc-native').roomS).toBeGreaterThanOrEqual(30);
   });
 
-  // Micrometer renews its gauge when the old generation shrinks, which under G1 it first does 20 s before the end.
-  it.fails('of a leak in a G1 heap leads to a restart before the heap is full', () => {
+  it('of a leak in a G1 heap leads to a restart before the heap is full', () => {
     expect(leftAlone('g1-heap').restartS).toBeGreaterThanOrEqual(30);
   });
 
-  // It would level off 25 s before a leak of its pace is killed, and the test in its room ends sooner.
-  it.fails('of a Go program that follows its limit leads to one restart at most', () => {
-    const runs = replay(FOLLOWER, recordedRuns(`prometheus-${FOLLOWER}`, FOLLOWER));
-    expect(runs.filter(({ restartS }) => restartS > 0).length).toBeLessThanOrEqual(1);
-  });
+  it.each([FOLLOWER, FAST_FOLLOWER] as const)(
+    'of %s lets its second pod stay beside a replacement, although the samples are irregular and late',
+    (name) => {
+      const [, second] = replay(name, recordedRuns(`prometheus-${name}`, name).slice(0, 2));
+      expect(second!.firstDue.map(({ measures }) => 'runsUntilMs' in measures)).toEqual([
+        true,
+        true,
+        true,
+      ]);
+    },
+  );
 });
