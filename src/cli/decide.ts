@@ -124,11 +124,13 @@ const heard = async (cluster: Cluster, approval: KubeObject): Promise<KubeObject
 };
 
 /** What the action itself says it waits for, besides the question how to approve it; empty: nothing. */
-const obstacle = async (cluster: Cluster, { kind, name }: ApprovalRequest): Promise<string> => {
+const obstacle = async (cluster: Cluster, { kind, name }: ApprovalRequest) => {
   const [now] = await objectsNamed(cluster, `${kind}/${name}`);
-  return textAt(now?.record, 'status', 'phase') === 'AwaitingApproval'
-    ? textAt(now?.record, 'status', 'approval', 'problem')
-    : textAt(now?.record, 'status', 'message');
+  const waitsFor =
+    textAt(now?.record, 'status', 'phase') === 'AwaitingApproval'
+      ? textAt(now?.record, 'status', 'approval', 'problem')
+      : textAt(now?.record, 'status', 'message');
+  return { waitsFor, approvedBy: textAt(now?.record, 'status', 'approval', 'approvedBy') };
 };
 
 const stepsOf = (record: KubeObject): readonly string[] =>
@@ -178,7 +180,7 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   const answer = await heard(cluster, created);
   const result = textAt(answer, 'status', 'result');
   const said = `${approver} ${decision === 'Approve' ? 'approved' : 'rejected'} ${name}`;
-  const waitsFor = result === '' ? await obstacle(cluster, request) : '';
+  const { waitsFor = '', approvedBy } = result === '' ? await obstacle(cluster, request) : {};
   const why =
     waitsFor === ''
       ? `The operator has not processed it yet: run ${asked.program} doctor to see why`
@@ -191,6 +193,9 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
     '': `${said}. ${why}`,
   };
   const late = `${said}. It has not taken effect yet: ${waitsFor || 'the operator has not processed it'}`;
+  // A restart that was requested ahead is meant to wait while its pod has room.
+  const waitsInRoom =
+    textAt(record, 'spec', 'cause', 'measures', 'mayLevelOff') === '1' && approvedBy === approver;
   return {
     data: answer ?? created,
     brief: result === '' ? late : result === 'Ignored' ? ignored : `${said}.`,
@@ -203,6 +208,6 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
       }
       page.beside(0, [], told[result] ?? said);
     },
-    code: result === 'Counted' ? EXIT.fine : EXIT.finding,
+    code: result === 'Counted' || waitsInRoom ? EXIT.fine : EXIT.finding,
   };
 };
