@@ -48,7 +48,8 @@ const BATCH_MS = 2_600;
 /** The store holds so many of those batches, which is two thirds of its limit. */
 const STORED_BATCHES = 33;
 const HEAP_SECONDS = 200;
-const WAIT_MS = 2 * PATIENCE_MS;
+/** After an uneven rise, a pod has leveled off only after ten minutes. */
+const WAIT_MS = 3 * PATIENCE_MS;
 
 let stage: Stage;
 let programs: Readonly<Record<'java' | 'valkey-server', string>>;
@@ -146,7 +147,7 @@ const test = (
 ): void => {
   for (const namespace of namespaces) {
     plays.set(namespace, play);
-    it(`${namespace}: ${claim}`, () => results.get(namespace));
+    it(`${namespace}: ${claim}`, () => results.get(namespace), 2 * WAIT_MS);
   }
 };
 
