@@ -130,7 +130,11 @@ const obstacle = async (cluster: Cluster, { kind, name }: ApprovalRequest) => {
     textAt(now?.record, 'status', 'phase') === 'AwaitingApproval'
       ? textAt(now?.record, 'status', 'approval', 'problem')
       : textAt(now?.record, 'status', 'message');
-  return { waitsFor, approvedBy: textAt(now?.record, 'status', 'approval', 'approvedBy') };
+  // A restart that was requested ahead is meant to wait while its pod has room.
+  const waitsInRoom =
+    textAt(now?.record, 'spec', 'cause', 'measures', 'mayLevelOff') === '1' &&
+    textAt(now?.record, 'status', 'approval', 'approvedBy') !== '';
+  return { waitsFor, waitsInRoom };
 };
 
 const stepsOf = (record: KubeObject): readonly string[] =>
@@ -180,7 +184,7 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   const answer = await heard(cluster, created);
   const result = textAt(answer, 'status', 'result');
   const said = `${approver} ${decision === 'Approve' ? 'approved' : 'rejected'} ${name}`;
-  const { waitsFor = '', approvedBy } = result === '' ? await obstacle(cluster, request) : {};
+  const { waitsFor = '', waitsInRoom } = result === '' ? await obstacle(cluster, request) : {};
   const why =
     waitsFor === ''
       ? `The operator has not processed it yet: run ${asked.program} doctor to see why`
@@ -193,9 +197,6 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
     '': `${said}. ${why}`,
   };
   const late = `${said}. It has not taken effect yet: ${waitsFor || 'the operator has not processed it'}`;
-  // A restart that was requested ahead is meant to wait while its pod has room.
-  const waitsInRoom =
-    textAt(record, 'spec', 'cause', 'measures', 'mayLevelOff') === '1' && approvedBy === approver;
   return {
     data: answer ?? created,
     brief: result === '' ? late : result === 'Ignored' ? ignored : `${said}.`,
