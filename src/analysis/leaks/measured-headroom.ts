@@ -68,11 +68,10 @@ export const MAX_INTERVAL_MS = 35_000;
 export const NOISE_SHARE = 0.015;
 /** A program loads at its start, faster than it grows later. Go fills about 97 % of its limit. */
 const CLOSELY = { skipMs: 30_000, leastShare: 0.02 } as const;
-/**
- * A pod must be replaced before its samples are stale, which takes a minute or more. Between cAdvisor, a scrape and a
- * poll, even frequent samples get nearly that old.
- */
-const OVERDUE = { intervals: 1.5, leastMs: 40_000 } as const;
+/** A sample is overdue after this many intervals. Each waiting pod must be replaced before its samples are stale. */
+const OVERDUE = 1.5;
+/** Between cAdvisor, a scrape and a poll, even frequent samples get this old. A pod with a replacement can afford that. */
+export const LATE_MS = 50_000;
 
 /** A longer horizon than a steady leak of this rate gets allows for peaks from before the newest samples. */
 export const hasPeaks = (due: Evidence): boolean => {
@@ -89,15 +88,21 @@ export const hasPeaks = (due: Evidence): boolean => {
 /**
  * The time from now until a steady rise reaches the limit; `null`: it cannot be predicted closely.
  * @param due the evidence with which this container, or one like it, became due
+ * @param lateMs an age of the newest sample that is never overdue
  */
-export const steadyLeftMs = (fine: ContainerView, due: Evidence, nowMs: UnixMs): number | null => {
+export const steadyLeftMs = (
+  fine: ContainerView,
+  due: Evidence,
+  nowMs: UnixMs,
+  lateMs = 0,
+): number | null => {
   const source = chooseMemorySource(fine, nowMs);
   const replacementMs = measureOf(due, 'replacementMs');
   const rise = measureRise({ source, fine, neededMs: 2 * replacementMs }, CLOSELY);
   if (source === null || rise === null || rise.jumpShare >= NOISE_SHARE) return null;
   const ageMs = nowMs - source.gauge.newestSampleMs;
-  const overdueMs = Math.max(OVERDUE.leastMs, OVERDUE.intervals * source.gauge.sampleIntervalMs);
-  if (!(ageMs <= overdueMs + COUNTDOWN_STEP_MS)) return null;
+  const overdueMs = OVERDUE * source.gauge.sampleIntervalMs + COUNTDOWN_STEP_MS;
+  if (!(ageMs <= Math.max(lateMs, overdueMs))) return null;
   // In slow growth, much of the fastest rise is noise.
   const fastest = rise.headroomBytes / rise.leftMs;
   const noise = (0.01 * measureOf(due, 'limitBytes')) / replacementMs;

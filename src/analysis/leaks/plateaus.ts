@@ -15,6 +15,7 @@ import {
   hasJumped,
   hasPeaks,
   hasSkipped,
+  LATE_MS,
   MAX_INTERVAL_MS,
   NOISE_SHARE,
   presentLeftMs,
@@ -96,7 +97,7 @@ export const noteCourse = (run: Run, container: ContainerView, nowMs: UnixMs): v
   const { template, newest } = run;
   if (!run.near && !run.isExempt && (isNear(newest) || isDetached(container.facts))) {
     run.near = newest;
-    run.isSteady = !hasPeaks(newest) && steadyLeftMs(container, newest, nowMs) !== null;
+    run.isSteady = !hasPeaks(newest) && steadyLeftMs(container, newest, nowMs, LATE_MS) !== null;
     template.isUneven ||= hasSkipped(container, newest, nowMs);
   }
   template.isUneven ||= hasJumped(container, template.limitBytes, nowMs);
@@ -151,8 +152,9 @@ const leftMsOf = (
   { isSteady, near }: Pick<Run, 'isSteady' | 'near'>,
   container: ContainerView,
   nowMs: UnixMs,
+  lateMs?: number,
 ) => {
-  const fastestMs = isSteady && near ? steadyLeftMs(container, near, nowMs) : null;
+  const fastestMs = isSteady && near ? steadyLeftMs(container, near, nowMs, lateMs) : null;
   return fastestMs === null
     ? null
     : { fastestMs, presentMs: Math.max(fastestMs, presentLeftMs(container, nowMs)) };
@@ -197,7 +199,7 @@ export const timeBesideSpare = (
   if (run.template.isUneven) return null;
   // An approval can begin the restart at any time.
   const course = run.near ? run : { near: run.newest, isSteady: !hasPeaks(run.newest) };
-  const left = leftMsOf(course, container, nowMs);
+  const left = leftMsOf(course, container, nowMs, LATE_MS);
   if (left === null || left.fastestMs > MAX_TEST_MS) return null;
   const leftMs = left.presentMs;
   if (run.near) run.untilMs = nowMs + leftMs - MARGIN_MS;
