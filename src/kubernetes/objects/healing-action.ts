@@ -119,7 +119,8 @@ export const appliedAt = (record: HealingAction): string | undefined => {
   if (record.spec.mode === 'DryRun' || ['Undoing', 'Undone'].includes(phase)) return undefined;
   if (isStopgapRecord(record))
     return verification?.startedAt ?? (phase === 'Succeeded' ? actedAt : undefined);
-  return record.spec.intents[0]?.verb === 'resize' && trial && !trial.pod ? undefined : actedAt;
+  const awaitsFirstPod = trial !== undefined && !trial.pod && !trial.completed;
+  return record.spec.intents[0]?.verb === 'resize' && awaitsFirstPod ? undefined : actedAt;
 };
 
 const timeOrNull = (text: string | undefined): number | null => {
