@@ -109,7 +109,7 @@ export const safetySchema = ruled(
     storm: stormSchema
       .prefault({})
       .describe(
-        'Blocks actions while many pods newly fail together, which suggests that the cause is elsewhere.',
+        'Blocks actions while many pods newly fail together, which suggests that the cause is elsewhere. A rollback or revert that needs approval is not blocked.',
       ),
     budgets: listBy('name', budgetSchema, { min: 1, max: 20 })
       .optional()

@@ -76,7 +76,8 @@ const QUORUM = ['moveLeader', 'steer', 'fence', 'reload', ...REPAIRS] as const;
 export const NOT_COVERED: Cells = {
   'the pods are protected': ['autoscale'],
   'the pods must not be evicted': ['autoscale'],
-  'the failure is widespread': ['autoscale'],
+  // An undo that needs approval is still requested.
+  'the failure is widespread': ['autoscale', 'revert'],
   'fewer pods than minHealthy would be left': [
     'resize',
     'revert',

@@ -3,6 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Json } from '../../soak/cluster/objects.ts';
 import { helmApply } from '../../soak/world/chart.ts';
+import { deployment } from './chart-stage.ts';
 import { BAD, MAPS, RevertStage, WEB } from './revert-stage.ts';
 
 const ROLLBACK = { name: 'back', rollback: { startupGrace: '3m' } };
@@ -40,6 +41,29 @@ describe.each([
     expect(undos(stage), stage.incident?.message).toEqual(['rollback Approve AwaitingApproval']);
     await stage.run(420, () => stage.changed.length > 0);
     expect(stage.records.map(({ spec }) => spec.mode)).toEqual(['Approve', 'Auto']);
+    expect(isSecond(stage.cluster.templateOf('web').spec)).toBe(false);
+  });
+
+  it('that crashes during a storm gets its request', async () => {
+    const stage = await RevertStage.healthy({
+      policy: { mode: 'Approve', actions, triggers: TRIGGERS },
+    });
+    const other = deployment('other', '1', []);
+    other.spec.replicas = 9;
+    helmApply(stage.cluster, other);
+    await stage.run(700);
+    for (const pod of stage.cluster.podsOf('other')) {
+      pod.program = { startS: 3, crashAfterS: 1 };
+      pod.kill('Error', 1);
+    }
+    await stage.run(60);
+    stage.crashes = isSecond;
+    upgrade(stage);
+    await stage.run(40);
+    const ofWeb = () =>
+      undos(stage).filter((_, at) => stage.records[at].spec.workload.name === 'web');
+    expect([ofWeb(), stage.changed]).toEqual([['rollback Approve AwaitingApproval'], []]);
+    await stage.decide();
     expect(isSecond(stage.cluster.templateOf('web').spec)).toBe(false);
   });
 

@@ -1433,7 +1433,7 @@ spec:
                       default:
                         unhealthyAbove: 40%
                         cooldown: 5m
-                      description: Blocks actions while many pods newly fail together, which suggests that the cause is elsewhere.
+                      description: Blocks actions while many pods newly fail together, which suggests that the cause is elsewhere. A rollback or revert that needs approval is not blocked.
                     budgets:
                       type: array
                       items:

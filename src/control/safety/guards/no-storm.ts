@@ -59,6 +59,8 @@ export const noStorm: Guard<'noStorm'> = {
         (plan.trial ?? plan.rule) !== undefined ||
         isLasting(plan.diagnosis.evidence.deadlock);
       if (isCure && total === 0) return PASS;
+      // A bad release can come during the outage of something else. Whether it has is for the approver to decide.
+      if (isUndo(plan.step.action) && plan.needsApproval && !plan.rule) return PASS;
       if (!isPlausible(known.population)) {
         return { kind: 'Unknown', missing: `health of the policy's pods (${healthy} of ${total})` };
       }

@@ -1,13 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 import { describe } from 'vitest';
 import { noStorm } from '../../../../../src/control/safety/guards/no-storm.ts';
-import { afterStorm, HOUR, having, MINUTE, policy, population, states } from '../valid-input.ts';
+import {
+  afterStorm,
+  HOUR,
+  having,
+  MINUTE,
+  plan,
+  policy,
+  population,
+  states,
+} from '../valid-input.ts';
 import { itJudges } from './expect-verdict.ts';
 
 const of = (healthy: number, total: number, storm: object = {}) =>
   having({ population: population(healthy, total), policy: policy({ safety: { storm } }) });
 const ended = (ageMs: number, storm: object = {}) =>
   having({ policy: afterStorm(policy({ safety: { storm } }), 20 * MINUTE, ageMs) });
+const undo = (needsApproval: boolean) => ({
+  plan: { ...plan, step: { ...plan.step, action: 'rollback' }, needsApproval },
+});
 const harmless = { predicted: states([3, 3, 4, 3]) };
 
 describe('noStorm', () => {
@@ -20,6 +32,17 @@ describe('noStorm', () => {
         when: 'more than 40 % are unhealthy',
         input: of(5, 10),
         says: ['StormActive', '5 of 10', '40%', 'pod sick-0', 'pod sick-4'],
+      },
+      {
+        when: 'an undo runs alone',
+        input: { ...of(5, 10), ...undo(false) },
+        says: ['StormActive'],
+      },
+      { when: 'an undo asks', input: { ...of(5, 10), ...undo(true) }, says: 'Pass' },
+      {
+        when: 'a restart asks',
+        input: { ...of(5, 10), plan: { ...plan, needsApproval: true } },
+        says: ['StormActive'],
       },
       { when: 'all are unhealthy', input: of(0, 3), says: ['StormActive', '3 of 3'] },
       { when: 'one pod of two is unhealthy', input: of(1, 2), says: 'Pass' },
