@@ -87,6 +87,7 @@ export class Peers {
   readonly #state: ClusterState;
   readonly #namespace: string;
   readonly #all: readonly Consumer[];
+  readonly #byUid: ReadonlyMap<string, Consumer>;
   /** The shortest name first. */
   readonly #services: readonly ServiceFacts[];
   /**
@@ -100,6 +101,7 @@ export class Peers {
     this.#state = state;
     this.#namespace = namespace;
     this.#all = state.changes.consumers(namespace);
+    this.#byUid = new Map(this.#all.map((each) => [each.workload.ref.uid, each]));
     this.#services = (byNamespace(state.services()).get(namespace) ?? []).toSorted(
       (a, b) => a.name.length - b.name.length,
     );
@@ -112,7 +114,7 @@ export class Peers {
   }
 
   find(uid: string): Consumer | undefined {
-    return this.#all.find(({ workload }) => workload.ref.uid === uid);
+    return this.#byUid.get(uid);
   }
 
   /**

@@ -25,6 +25,7 @@ import {
 } from '../../../../base/domain/evidence/evidence.ts';
 import { isProgramFailure } from '../../../../base/domain/evidence/outage.ts';
 import type { UnixMs } from '../../../../base/domain/runtime/clock.ts';
+import { oncePer } from '../../../../base/domain/runtime/once-per.ts';
 import { BACKLOG } from '../../../../base/domain/telemetry/queue.ts';
 import type { ObservedPod } from '../../../../kubernetes/objects/pod-facts.ts';
 import { endOfEffects, endOfPlannedGap } from '../faults/backend-restart.ts';
@@ -66,7 +67,7 @@ const wasJustChanged = (workload: WorkloadRef, fault: Fault, { state }: Surround
   const onsetMs = onsetOf(fault);
   const fromMs = onsetMs - CHANGED_MS;
   return state.changes
-    .of(workload, 0)
+    .of(workload, fromMs)
     .filter((each) => ['Template', 'ConfigMap', 'Flag'].includes(each.kind) && isEdit(each))
     .filter(
       (each) => !isHomeostatChange(each) && !(each.kind === 'Template' && isRestartOnly(each)),
@@ -146,14 +147,20 @@ export interface BackendFacts extends Surroundings {
 
 type Check = (fault: Fault, around: BackendFacts) => Disturbance | undefined;
 
+const symptomsByWorkload = oncePer((faults: readonly Fault[]) =>
+  Map.groupBy(
+    faults.flatMap(({ symptoms }) => symptoms),
+    subjectKey,
+  ),
+);
+
 /**
  * Estimates when a backend went down, or returns Infinity if nothing shows that. The times of a pod in a crash loop
  * move with each run, so an earlier symptom of the backend takes precedence.
  */
 const downSinceMs = ({ server: { uid }, changes }: Backend, around: BackendFacts): UnixMs => {
-  const symptomTimes = around.faults
-    .flatMap((each) => each.symptoms)
-    .filter((each) => subjectKey(each) === uid && (each.outage || each.detector === 'CrashLoop'))
+  const symptomTimes = (symptomsByWorkload(around.faults).get(uid) ?? [])
+    .filter((each) => each.outage || each.detector === 'CrashLoop')
     .map(beganAtMs);
   const pods = livingPods(around, uid).map(({ facts }) => facts);
   if (pods.length === 0) {

@@ -13,8 +13,8 @@ import { belongsToRelease } from '../../../../base/domain/diagnosis/deploy.ts';
 import { visibleIn } from '../../../../base/domain/diagnosis/disturbance.ts';
 import type { CauseVerdict } from '../../../../base/domain/diagnosis/release.ts';
 import { FairMap } from '../../../../base/domain/runtime/bounded-cache.ts';
-import { keyOf } from '../../../../kubernetes/cache/changes/reach.ts';
 import type { ControllerPorts } from '../../../../kubernetes/cache/ports.ts';
+import { templateIn } from '../../../../kubernetes/objects/changes/snapshot.ts';
 import { occurredAtMs } from '../../../incidents/occurrences.ts';
 import { isFinding } from '../faults/cases.ts';
 import type { IncidentCase } from '../model.ts';
@@ -116,9 +116,9 @@ export class IncidentChanges {
     const isAddressed =
       this.#versions &&
       addressedBy(state, cause.namespace, needsOf(this.#versions, cause, onsetMs));
-    const consumers = state.changes.consumers(cause.namespace);
-    const deployerOf = (ref: Involved['workload']) =>
-      consumers.find(({ workload }) => keyOf(workload.ref) === keyOf(ref)) ?? { origin: undefined };
+    const deployerOf = (ref: Involved['workload']) => ({
+      origin: templateIn(state.changes.snapshot(ref)).origin ?? undefined,
+    });
     const { origin } = deployerOf(cause);
     // A Kustomization or Application may span unrelated programs.
     const release = origin?.kind.startsWith('Helm') ? { manager: '', origin } : undefined;
