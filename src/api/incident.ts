@@ -340,6 +340,14 @@ export const incidentStatusSchema = z.object({
       'Set if the problem is over, but `outcome` may not say why. ChangesNotObserved: a fix may have been missed. FixUnknown: what ended it was not determined.',
     ),
   problems: problemsSchema.optional(),
+  affectedWorkloads: z
+    .int()
+    .min(0)
+    .max(2 ** 31 - 1)
+    .optional()
+    .describe(
+      'How many other workloads of this namespace have had problems that belong to the Incident. Set only if the lists may be too short for them.',
+    ),
   alerts: incidentAlertsSchema.optional(),
   crashLog: crashLogSchema.optional(),
   investigation: investigationSchema.optional(),

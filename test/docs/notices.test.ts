@@ -38,6 +38,7 @@ describe('the pages about notifications', () => {
     // A message has only some of these. The compiler keeps the list complete.
     const optional: Record<Exclude<OptionalField, 'alerts'>, true> = {
       affected: true,
+      affectedWorkloads: true,
       concurrency: true,
       crashes: true,
       decisions: true,

@@ -9,6 +9,7 @@ import { JOB_LIMITS } from '../../api/remediation-rule.ts';
 import { isRefusalReason } from '../../base/domain/actions/verdict.ts';
 import { timeText, type UnixMs } from '../../base/domain/runtime/clock.ts';
 import { isLeftToUser } from './left-to-user.ts';
+import { storedProblems } from './stored-problems.ts';
 
 /** The longest message that an Incident can store. */
 export const MAX_MESSAGE = 2048;
@@ -103,6 +104,7 @@ export const nextStatus = (
   const status = {
     ...merged,
     message: merged.message?.slice(0, MAX_MESSAGE),
+    ...(report.problems && storedProblems(report.problems, before?.affectedWorkloads)),
     // It makes the quorum controller transfer leadership, so it must not outlast the refusal that set it.
     leaderToMove: report.leaderToMove,
     manualStep: report.manualStep,

@@ -115,6 +115,9 @@ const proposalIn = ({ proposals: [first] = [] }: IncidentStatus, { quotesLogs }:
   return { proposal: { lead, ...(quotesLogs && { words: defused(quotes.join('; ')) }) } };
 };
 
+const countIn = ({ affectedWorkloads }: Pick<IncidentStatus, 'affectedWorkloads'>) =>
+  affectedWorkloads === undefined ? {} : { affectedWorkloads };
+
 /** A log can hold customers' data, and clients can write into it. Its class is a word of our own. */
 const loggedIn = ({ investigation }: IncidentStatus, { quotesLogs }: Route) =>
   (investigation?.errors ?? [])
@@ -191,7 +194,7 @@ export const notificationOf = (
     ...allowed(detailsOf(facts, questions, nowMs)),
     // The message of an Incident that awaits approval only repeats the command in `questions`.
     ...(news === 'Asked' && questions.length > 0 && { doing: '' }),
-    ...(affected.length > 0 && { affected }),
+    ...(affected.length > 0 && { affected, ...countIn(status) }),
     ...(logged.length > 0 && { logged }),
     ...proposalIn(status, route),
     pods: [...new Set(incidents.flatMap(podsOf))],

@@ -97,6 +97,8 @@ export interface Notification {
   readonly error?: string | undefined;
   /** The other workloads with symptoms, as `NAMESPACE/NAME`. */
   readonly affected?: readonly string[];
+  /** How many those are in the Incident's namespace, if `affected` may lack some. */
+  readonly affectedWorkloads?: number;
   /** Errors in the logs of running pods. Only a receiver with `quoteLogs` gets the `line`. */
   readonly logged?: readonly Pick<
     IncidentInvestigation['errors'][number],

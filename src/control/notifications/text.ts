@@ -118,13 +118,17 @@ const evidenceLines = ({ evidence, diagnosis }: Notification): readonly string[]
 /** Formats cut long lines. */
 const NAMES_IN_LINE = 12;
 
-const affectedLines = ({ affected = [], namespace }: Notification): readonly string[] => {
+const affectedLines = (notification: Notification): readonly string[] => {
+  const { affected = [], affectedWorkloads = 0, namespace } = notification;
   const names = affected.map((id) =>
     id.startsWith(`${namespace}/`) ? id.slice(namespace.length + 1) : id,
   );
-  return [...Map.groupBy(names, (_, at) => Math.floor(at / NAMES_IN_LINE)).values()].map(
+  const lines = [...Map.groupBy(names, (_, at) => Math.floor(at / NAMES_IN_LINE)).values()].map(
     (some) => `Also affected: ${some.join(', ')}.`,
   );
+  return affectedWorkloads > names.length
+    ? [`In all, ${affectedWorkloads} other workloads are affected.`, ...lines]
+    : lines;
 };
 
 const loggedLines = ({ logged = [] }: Notification): readonly string[] => [

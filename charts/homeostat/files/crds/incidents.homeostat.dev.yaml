@@ -388,6 +388,12 @@ spec:
                   maxItems: 64
                   x-kubernetes-list-type: atomic
                   description: The problems in this namespace that belong to the Incident. That of a leak lists only those that fire.
+                affectedWorkloads:
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 2147483647
+                  description: How many other workloads of this namespace have had problems that belong to the Incident. Set only if the lists may be too short for them.
                 alerts:
                   type: array
                   items:

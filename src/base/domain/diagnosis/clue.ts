@@ -221,6 +221,8 @@ export interface Investigation {
   readonly checked: readonly Checked[];
   /** First reads are under way, for ten seconds at most. The clues so far are valid. */
   readonly isPending: boolean;
+  /** Too many workloads of its namespace fail for all to be read in full. */
+  readonly isInStorm?: true;
 }
 
 /** Returns what is known now, and starts the reads that are due. Call it in each pass while a symptom fires. */

@@ -84,14 +84,14 @@ const forecastText = (facts: IncidentFacts, running: Exhaustion, reading: Readin
 
 /** @param named the services that the line has already */
 const affectedText = (
-  { status: { diagnosis } }: IncidentFacts,
+  { status: { diagnosis, affectedWorkloads = 0 } }: IncidentFacts,
   named: readonly unknown[],
 ): string => {
-  const names = (diagnosis?.chain ?? [])
-    .map(({ name }) => name)
-    .filter((name) => !named.includes(name));
+  const chain = diagnosis?.chain ?? [];
+  const names = chain.map(({ name }) => name).filter((name) => !named.includes(name));
   if (names.length === 0) return '';
-  const more = names.length > MAX_AFFECTED ? ` and ${names.length - MAX_AFFECTED} more` : '';
+  const count = names.length + Math.max(0, affectedWorkloads - chain.length);
+  const more = count > MAX_AFFECTED ? ` and ${count - MAX_AFFECTED} more` : '';
   const verb = diagnosis?.doubt === undefined ? 'Also affected' : 'Possibly affected';
   return `${verb}: ${names.slice(0, MAX_AFFECTED).join(', ')}${more}`;
 };

@@ -28,6 +28,7 @@ import { isProbeEvent } from './probes.ts';
 import { ReadQueue } from './read-queue.ts';
 import type { Read, Reader } from './reader.ts';
 import { configMapHosts, podSettings } from './settings.ts';
+import { backendsInStorm, STORM_WORKLOADS, settingsInList } from './storm.ts';
 
 /**
  * Each of the three queues has these limits. Logs are parsed on the main thread, and each list of Events goes to
@@ -53,6 +54,8 @@ type Ports = Pick<HealingPorts, 'state' | 'cluster' | 'clock' | 'log' | 'readPod
 interface Followed {
   readonly workload: WorkloadRef;
   readonly baselines: Baselines;
+  /** It is one of the first in its namespace, and so is investigated in full even in a storm. */
+  readonly isSampled: boolean;
   /** When it was first investigated. `askedMs` is when it last was. */
   readonly firstMs: MonoMs;
   askedMs: MonoMs;
@@ -115,7 +118,10 @@ export class Investigator {
     try {
       const { results, ...tenant } = this.#tenant(workload.namespace);
       const key = `${workload.uid} ${onsetMs}`;
-      return results.getOrInsertComputed(key, () => this.#investigate(tenant, workload, onsetMs));
+      const result = results.getOrInsertComputed(key, () =>
+        this.#investigate(tenant, workload, onsetMs),
+      );
+      return tenant.followed.size > STORM_WORKLOADS ? { ...result, isInStorm: true } : result;
     } catch (error) {
       // One failed investigation must not stop the pass, which all namespaces share.
       const entity = `${workload.namespace}/${workload.name}`;
@@ -158,18 +164,23 @@ export class Investigator {
     const entry = followed.getOrInsertComputed(workload.uid, () => ({
       workload,
       baselines: new Map(),
+      isSampled: followed.size < STORM_WORKLOADS,
       firstMs: nowMs,
       askedMs: nowMs,
     }));
     entry.askedMs = nowMs;
     // The reader below sets this again if a read is still missing, but only during the first `PENDING_MS`.
     entry.pendingOnsetMs = undefined;
-    const reader = this.#reader(workload.namespace, onsetMs, (read) => {
+    const reader = this.#reader(workload.namespace, onsetMs, !entry.isSampled, (read) => {
       if (read === 'Pending' && nowMs - entry.firstMs < PENDING_MS) entry.pendingOnsetMs = onsetMs;
       return read;
     });
     const inquiry = { state, peers, reader, onsetMs };
-    const result = investigate(inquiry, workload, entry.baselines);
+    const early = entry.isSampled ? undefined : backendsInStorm(inquiry, workload, clock.wallMs());
+    const result =
+      early && (early.isVictim || entry.pendingOnsetMs !== undefined)
+        ? { clues: early.backends, checked: [] }
+        : investigate(inquiry, workload, entry.baselines);
     entry.clues = result.clues;
     this.#startReads();
     return { ...result, isPending: entry.pendingOnsetMs !== undefined };
@@ -215,6 +226,7 @@ export class Investigator {
   #reader(
     namespace: string,
     onsetMs: UnixMs,
+    isStorm: boolean,
     notePending: <T extends object>(read: Read<T>) => Read<T>,
   ): Reader {
     const { state, clock, readPodLog, analysis } = this.#ports;
@@ -224,7 +236,7 @@ export class Investigator {
     );
     const get = <T extends object>(
       key: string,
-      place: Pick<Place, 'resource' | 'name' | 'fieldSelector'>,
+      place: Pick<Place, 'resource' | 'name' | 'fieldSelector' | 'isWhole'>,
       parse: (raw: unknown) => T,
     ): Read<T> =>
       notePending(
@@ -246,7 +258,15 @@ export class Investigator {
         ),
       );
     return {
-      settingsOf: ({ name, uid }) => get(uid, { resource: 'pods', name }, podSettings),
+      settingsOf: ({ name, uid }) => {
+        const all = isStorm
+          ? get('all', { resource: 'pods', isWhole: true }, settingsInList)
+          : undefined;
+        if (all === 'Pending') return all;
+        // A pod that is newer than the list is read by itself.
+        const listed = typeof all === 'object' ? all.get(uid) : undefined;
+        return listed ?? get(uid, { resource: 'pods', name }, podSettings);
+      },
       // The permission to read ConfigMaps is optional. It is granted if the change log has been able to read this one.
       hostsIn: (name, user) => {
         const isReadable = state.changes

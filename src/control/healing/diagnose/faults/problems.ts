@@ -7,7 +7,7 @@
 
 import type { HealingAction } from '../../../../api/healing-action.ts';
 import type { Incident } from '../../../../api/incident.ts';
-import { type IncidentProblem, MAX_PROBLEMS } from '../../../../api/incident-problems.ts';
+import type { IncidentProblem } from '../../../../api/incident-problems.ts';
 import { outageLevel } from '../../../../base/domain/diagnosis/impact-level.ts';
 import {
   type Evidence,
@@ -111,6 +111,10 @@ export const problemKey = (each: Evidence | IncidentProblem): string => {
     ? keyOf(detector, subject.workload?.uid ?? '', subject.container)
     : keyOf(detector, subjectKey(each));
 };
+
+export const byProblemKey = oncePer(
+  (rows: readonly IncidentProblem[]) => new Map(rows.map((row) => [problemKey(row), row])),
+);
 
 /** Returns the key of the problem for which an Incident was opened. */
 export const firstKeyOf = (incident: Incident): string =>
@@ -242,7 +246,7 @@ export const nextProblems = (
       ...(isFullOutage && { down: true }),
     });
   }
-  return [...byKey.values()].slice(0, MAX_PROBLEMS).map((problem) => {
+  return [...byKey.values()].map((problem) => {
     const { state, evidence = [] } = read(problem);
     // Missing telemetry does not take a recovery back.
     if (problem.state === 'Clear' && state !== 'Firing') return problem;

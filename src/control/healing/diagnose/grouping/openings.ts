@@ -19,6 +19,8 @@ import { isTotal } from '../../../../base/domain/evidence/outage.ts';
 import type { MonoMs } from '../../../../base/domain/runtime/clock.ts';
 import { isUnresolved } from '../../../incidents/status.ts';
 import { outlastsDeploy } from '../causes/after-deploy.ts';
+import { unexplainedClient } from '../causes/backends.ts';
+import { backendsOf } from '../causes/surroundings.ts';
 import {
   isAtCause,
   isLeaking,
@@ -107,9 +109,20 @@ const isOwnOutage = (fault: Fault): boolean => {
   return hasOwnReason(fault) && !isNodeLoss(first);
 };
 
+/** In a storm, a guessed backend that is down must get its Incident first, or hundreds would be opened and folded. */
+const mayBeStormVictim = (fault: Fault, { around }: Observations): boolean => {
+  const uid = workloadUidOf(fault);
+  return (
+    around.investigationOf(uid).isInStorm === true &&
+    backendsOf(around, uid).some(({ state }) => state === 'Down') &&
+    unexplainedClient(fault, around) !== undefined
+  );
+};
+
 /** Returns how long a fault waits for the trigger of its root cause. */
 const waitForCauseMs = (fault: Fault, seen: Observations): number => {
   if (isOwnOutage(fault)) return 0;
+  if (mayBeStormVictim(fault, seen)) return CONFIRMATION_MS;
   const isVague = isUnexplained(fault) || mayBeCausedByCaller(fault);
   // The fault's workload is the cause, so there is nothing to wait for, unless an outage may yet explain it.
   if (isAtCause(fault) && !isVague) return beganWithOutage(fault, seen) ? GRACE_MS : 0;
@@ -179,9 +192,10 @@ const openingsInOtherNamespaces = (
  * is short: logs are pending for a few seconds at most, and CPU time for a scrape or two.
  */
 const awaitsClues = (fault: Fault, { seen, awaitsCpu }: OpeningInput): boolean => {
-  const { isPending, checked } = seen.around.investigationOf(workloadUidOf(fault));
+  const { isPending, checked, isInStorm } = seen.around.investigationOf(workloadUidOf(fault));
   const readsLogs = checked.some(({ what, result }) => what === 'Logs' && result !== 'Disabled');
-  return (isPending && readsLogs) || awaitsCpu(fault);
+  // In a storm, the settings show which faults are one.
+  return (isPending && (readsLogs || isInStorm === true)) || awaitsCpu(fault);
 };
 
 /** Returns whether an Incident lists a symptom of a fault as firing, although its cause no longer explains the fault. */

@@ -23,6 +23,7 @@ import { areLinked } from '../causes/surroundings.ts';
 import { detectsRequestFaults, isAtCause, namespaceOf, workloadUidOf } from '../faults/cases.ts';
 import { hasOwnReason, isOutage } from '../faults/outages.ts';
 import {
+  byProblemKey,
   firstKeyOf,
   isFading,
   isLeak,
@@ -89,12 +90,11 @@ export const needsOwnIncident = (fault: Fault): boolean => {
 };
 
 /** Returns whether the Incident lists the problem of a symptom. Harm after a long gap counts as a new problem. */
-export const listsSymptom = ({ listed, seen }: Pair, symptom: Evidence): boolean =>
-  listed.some(
-    (row) =>
-      problemKey(row) === problemKey(symptom) &&
-      (row.state === 'Firing' || seen.nowMs - Date.parse(row.lastTransitionTime) < SAME_TIME_MS),
-  );
+export const listsSymptom = ({ listed, seen }: Pair, symptom: Evidence): boolean => {
+  const row = byProblemKey(listed).get(problemKey(symptom));
+  if (row === undefined) return false;
+  return row.state === 'Firing' || seen.nowMs - Date.parse(row.lastTransitionTime) < SAME_TIME_MS;
+};
 
 export const listsAnySymptom = (pair: Pair): boolean =>
   pair.fault.symptoms.some((symptom) => listsSymptom(pair, symptom));

@@ -120,6 +120,7 @@ export const reopened = (
     ...again,
     diagnosis: undefined,
     problems: undefined,
+    affectedWorkloads: undefined,
     harm: undefined,
     concurrency: undefined,
     outage: undefined,
