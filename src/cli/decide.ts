@@ -124,7 +124,7 @@ const heard = async (cluster: Cluster, approval: KubeObject): Promise<KubeObject
 };
 
 /** What the action itself says it waits for, besides the question how to approve it; empty: nothing. */
-const obstacle = async (cluster: Cluster, { kind, name }: ApprovalRequest) => {
+const obstacle = async (cluster: Cluster, { kind, name }: ApprovalRequest, decision: Decision) => {
   const [now] = await objectsNamed(cluster, `${kind}/${name}`);
   const waitsFor =
     textAt(now?.record, 'status', 'phase') === 'AwaitingApproval'
@@ -132,6 +132,7 @@ const obstacle = async (cluster: Cluster, { kind, name }: ApprovalRequest) => {
       : textAt(now?.record, 'status', 'message');
   // A restart that was requested ahead is meant to wait while its pod has room.
   const waitsInRoom =
+    decision === 'Approve' &&
     textAt(now?.record, 'spec', 'cause', 'measures', 'mayLevelOff') === '1' &&
     textAt(now?.record, 'status', 'approval', 'approvedBy') !== '';
   return { waitsFor, waitsInRoom };
@@ -184,7 +185,8 @@ export const decide = async (asked: Asked, decision: Decision): Promise<Answer> 
   const answer = await heard(cluster, created);
   const result = textAt(answer, 'status', 'result');
   const said = `${approver} ${decision === 'Approve' ? 'approved' : 'rejected'} ${name}`;
-  const { waitsFor = '', waitsInRoom } = result === '' ? await obstacle(cluster, request) : {};
+  const { waitsFor = '', waitsInRoom } =
+    result === '' ? await obstacle(cluster, request, decision) : {};
   const why =
     waitsFor === ''
       ? `The operator has not processed it yet: run ${asked.program} doctor to see why`
